@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import threading
 from decimal import Decimal
 
 import pytest
@@ -47,7 +48,7 @@ class Remote(Strategy):
     def __init__(self):
         super().__init__()
         self.loop, self.has_started = asyncio.get_running_loop(), False
-        self.fills, self.trades, self.rejections = [], [], []
+        self.fills, self.trades, self.rejections, self.instrument = [], [], [], INSTRUMENT
 
     def on_start(self):
         self.subscribe_trades(INSTRUMENT)
@@ -70,10 +71,20 @@ class Remote(Strategy):
 
     def place(self, **p):
         self.in_loop(lambda: self.submit_order(self.order_factory.limit(
-            INSTRUMENT, OrderSide.from_str(p["side"]), Quantity.from_str(p["quantity"]), Price.from_str(p["price"]),
-            client_order_id=ClientOrderId(p["newClientOrderId"]))))
+            self.instrument, OrderSide.from_str(p["side"]), Quantity.from_str(p["quantity"]),
+            Price.from_str(p["price"]), client_order_id=ClientOrderId(p["newClientOrderId"]))))
         crosses = p["side"] == "BUY" and float(p["price"]) > 60000
         self.wait(p["newClientOrderId"], "FILLED" if crosses else "NEW")
+
+    def modify(self, name, quantity, price):
+        def state():
+            order = self.cache.order(ClientOrderId(name))
+            return str(order.price), order.status
+        self.in_loop(lambda: self.modify_order(
+            ClientOrderId(name), quantity=Quantity.from_str(quantity), price=Price.from_str(price)))
+        until(
+            lambda: self.in_loop(state) == (price, OrderStatus.ACCEPTED),
+            lambda: f"{name} is {self.in_loop(state)}, not at {price}: {self.rejections}")
 
     def cancel(self, **p):
         self.in_loop(lambda: self.cancel_order(ClientOrderId(p["origClientOrderId"])))
@@ -143,18 +154,34 @@ def test_earlier_orders_are_reconciled(venue):
     run(venue, customer, node, story)
 
 
-def test_a_modification_is_rejected_and_the_order_stays(venue):
-    """The adapter sends a cancel-replace that reuses the client order ID, which Castle does not allow."""
-    customer, node = venue.customer("modifier", USDT=100_000), venue.follower()
+def test_an_order_on_a_euro_market_is_modified_through_a_leader_kill(venue):
+    """The adapter sends a cancel-replace that keeps the client order ID. EUR has two decimals, and no limits."""
+    venue.admin("POST", "/admin/v1/assets", {"name": "EUR", "scale": 2})
+    venue.admin("POST", "/admin/v1/symbols", {
+        "name": "BTCEUR", "base": "BTC", "quote": "EUR", "tickSize": "0.01", "stepSize": "0.001"})
+    customer, node = venue.customer("modifier", EUR=100_000), venue.follower()
+    venue.wait_shown()
 
     def story(remote):
-        client = Orders(place=remote.place, cancel=remote.cancel)
-        client.place("O-stays", "BUY", "0.01", "50000")
-        remote.in_loop(lambda: remote.modify_order(
-            ClientOrderId("O-stays"), quantity=Quantity.from_str("0.01"), price=Price.from_str("50001")))
-        assert "Duplicate order sent." in until(lambda: remote.rejections, "the modification was not rejected")[0]
-        assert [(o["price"], o["status"]) for o in customer.orders(SYMBOL, node)] == [("50000.00000000", "NEW")]
-        client.cancel("O-stays")
+        remote.instrument = InstrumentId.from_str("BTCEUR.BINANCE")
+        assert remote.in_loop(lambda: remote.cache.instrument(remote.instrument) is not None)
+        Orders(place=remote.place).place("O-moves", "BUY", "0.01", "50000.00")
+        leader = venue.leader_to_kill()
+        killer = threading.Timer(0.1, venue.kill, [leader])
+        killer.start()
+        price = 50_000
+        while killer.is_alive() or price < 50_060:
+            price += 1
+            remote.modify("O-moves", "0.010", f"{price}.00")
+        venue.serve(leader)
+        venue.maker.order("BTCEUR", "SELL", quantity="0.01", price="50000")
+        remote.wait("O-moves", "FILLED")
+        assert not remote.rejections and [quantity for _, quantity, _ in remote.fills] == [Decimal("0.01")]
+        for other in range(venue.count):
+            orders = customer.orders("BTCEUR", other)
+            assert {order["clientOrderId"] for order in orders} == {PREFIX + "O-moves"}
+            assert [(Decimal(order["price"]), order["status"]) for order in orders] == [
+                *((at, "CANCELED") for at in range(50_000, price)), (price, "FILLED")]
 
     run(venue, customer, node, story)
 

@@ -54,6 +54,8 @@ enum Coins {
     _ network: Network, _ asset: AssetInfo, _ names: NetworkNames, into json: inout JSONWriter
   ) {
     let scale = Int(asset.scale)
+    var most = network.withdrawalMax
+    if most == Amounts.amountMax { most = DisabledLimit.shown(most, scale: scale) }
     json.object {
       $0.field("network", network.name)
       $0.field("coin", asset.name)
@@ -63,7 +65,7 @@ enum Coins {
       $0.field("withdrawEnable", network.takesWithdrawals)
       $0.field("withdrawFee", decimal: network.fee, scale: scale)
       $0.field("withdrawMin", decimal: network.withdrawalMin, scale: scale)
-      $0.field("withdrawMax", decimal: network.withdrawalMax, scale: scale)
+      $0.field("withdrawMax", decimal: most, scale: scale)
       $0.field("withdrawIntegerMultiple", decimal: network.step, scale: scale)
       $0.field("withdrawInternalMin", decimal: network.withdrawalMin, scale: scale)
       $0.field("depositDust", decimal: network.depositMin, scale: scale)

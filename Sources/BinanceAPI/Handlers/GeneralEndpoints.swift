@@ -225,7 +225,7 @@ struct SymbolJSON {
       $0.object {
         $0.field("filterType", "PRICE_FILTER")
         $0.field("minPrice", decimal: filters.minPrice, scale: quoteScale)
-        $0.field("maxPrice", decimal: upper(filters.maxPrice), scale: quoteScale)
+        $0.field("maxPrice", decimal: upper(filters.maxPrice, quoteScale), scale: quoteScale)
         $0.field("tickSize", decimal: filters.tickSize, scale: quoteScale)
       }
       lot(
@@ -241,7 +241,7 @@ struct SymbolJSON {
         $0.field("filterType", "NOTIONAL")
         $0.field("minNotional", decimal: filters.minNotional, scale: quoteScale)
         $0.field("applyMinToMarket", filters.applyMinToMarket)
-        $0.field("maxNotional", decimal: upper(filters.maxNotional), scale: quoteScale)
+        $0.field("maxNotional", decimal: upper(filters.maxNotional, quoteScale), scale: quoteScale)
         $0.field("applyMaxToMarket", filters.applyMaxToMarket)
         $0.field("avgPriceMins", filters.averagePriceMinutes)
       }
@@ -256,14 +256,14 @@ struct SymbolJSON {
     json.object {
       $0.field("filterType", type)
       $0.field("minQty", decimal: least, scale: baseScale)
-      $0.field("maxQty", decimal: upper(most), scale: baseScale)
+      $0.field("maxQty", decimal: upper(most, baseScale), scale: baseScale)
       $0.field("stepSize", decimal: step, scale: baseScale)
     }
   }
 
-  /// Returns a round number just below `Amounts.amountMax` for a disabled upper bound, because ccxt and freqtrade take
-  /// 0 literally.
-  private func upper(_ bound: Int64) -> Int64 { bound == 0 ? 2_000_000_000_000_000_000 : bound }
+  private func upper(_ bound: Int64, _ scale: Int) -> Int64 {
+    bound == 0 ? DisabledLimit.shown(scale: scale) : bound
+  }
 
   private func strings(_ name: StaticString, _ values: [String], into json: inout JSONWriter) {
     json.key(name)

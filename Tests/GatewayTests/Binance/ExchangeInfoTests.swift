@@ -133,6 +133,13 @@ import Testing
     }
   }
 
+  @Test(arguments: 0...Amounts.scaleMax)
+  func `shows a disabled maximum as a large value that clients can hold`(scale: UInt8) {
+    let whole = DisabledLimit.shown(scale: Int(scale)) / Amounts.unit(scale: scale)
+    #expect((20_000_000_000...10_000_000_000_000).contains(whole))
+    #expect(DisabledLimit.shown(scale: Int(scale)) <= Amounts.amountMax)
+  }
+
   @Test func `shows MARKET_LOT_SIZE if any of its values is set`() throws {
     let venue = try Venue()
     let id = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
