@@ -78,6 +78,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/market/orders.js"
 }, js_market_past_js[] = {
 #embed "../../web/js/market/past.js"
+}, js_market_quotes_js[] = {
+#embed "../../web/js/market/quotes.js"
 }, js_market_range_js[] = {
 #embed "../../web/js/market/range.js"
 }, js_market_rules_js[] = {
@@ -384,6 +386,7 @@ static const cweb_file files[] = {
   {"js/market/money.js", js_market_money_js, sizeof js_market_money_js},
   {"js/market/orders.js", js_market_orders_js, sizeof js_market_orders_js},
   {"js/market/past.js", js_market_past_js, sizeof js_market_past_js},
+  {"js/market/quotes.js", js_market_quotes_js, sizeof js_market_quotes_js},
   {"js/market/range.js", js_market_range_js, sizeof js_market_range_js},
   {"js/market/rules.js", js_market_rules_js, sizeof js_market_rules_js},
   {"js/market/state.js", js_market_state_js, sizeof js_market_state_js},

@@ -88,6 +88,14 @@ import Testing
     #expect(tokens.contains(",\(Branding.backgrounds.dark));--hover"))
   }
 
+  @Test func `an operator's message may name the verification level where the page knows it`()
+    throws
+  {
+    let file = #"{"banner.level": "Reach level {level}.", "banner.verify": "Get level {level}"}"#
+    let warnings = try settings(["messages-en.json": file]).branding.warnings
+    #expect(warnings.count == 1 && warnings[0].contains("'banner.verify' is ignored"))
+  }
+
   @Test func `an added language is served with English for missing and unusable messages`() throws {
     let file =
       #"{"header": {"logIn": "Entrar", "logOut": ""}, "mail.word": "sem nada", "no.such": "x"}"#

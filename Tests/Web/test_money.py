@@ -84,7 +84,7 @@ def test_a_withdrawal_tells_what_arrives_and_takes_a_code(wallet: Page, owner: O
     expect(row).to_contain_text("Pending approval")
     expect(panel).to_contain_text("2.5 BTC")
     row.get_by_role("button", name="Cancel").click()
-    wallet.get_by_role("dialog").get_by_role("button", name="Cancel").click()
+    wallet.get_by_role("dialog").get_by_role("button", name="Cancel withdrawal").click()
     expect(row).to_contain_text("Cancelled")
     made = owner.send("GET", "withdrawals")["withdrawals"]
     assert [(one["amount"], one["state"]) for one in made] == [("0.50000000", "cancelled")], json.dumps(made)

@@ -82,6 +82,12 @@ struct MessageFiles {
     }
   }
 
+  /// The messages that may name the verification level. The built-in ones do not, because customers do not know it.
+  private static let withLevel: Set = [
+    "activity.person.level", "banner.level", "banner.depositLevel", "banner.tradeLevel",
+    "error.depositLevel", "withdraw.unverified",
+  ]
+
   /// Returns the reason why a message cannot replace the English one, or `nil` if it can.
   static func problem(_ key: String, _ text: String, _ english: Translations.Messages) -> String? {
     let parts = key.split(separator: ".")
@@ -93,6 +99,7 @@ struct MessageFiles {
       // A plural form may spell out its number.
       Set(text.matches(of: #/\{[^{}]*\}/#).map { String($0.output) })
         .subtracting(plural == nil ? [] : ["{count}"])
+        .subtracting(withLevel.contains(key) ? ["{level}"] : [])
     }
     guard names(text) != names(original) else { return nil }
     let wanted = names(original).sorted().joined(separator: ", ")

@@ -85,8 +85,10 @@ import Testing
       let body = error.response.json
       let key = try #require(body["key"]?.text, "\(error)")
       guard case .object(let values)? = body["values"] else { throw error }
-      #expect(
-        placeholders(try #require(messages[key], "\(key)")) == Set(values.map(\.name)), "\(key)")
+      // Only an operator's own message shows the level.
+      let offered = placeholders(try #require(messages[key], "\(key)"))
+        .union(key == "error.depositLevel" ? ["level"] : [])
+      #expect(offered == Set(values.map(\.name)), "\(key)")
       used.insert(key)
     }
     #expect(used == Set(Self.keys.filter { $0.hasPrefix("error.") }))

@@ -1,19 +1,20 @@
-// holdings: the account's balances and their value at the last prices.
+// holdings: the account's balances and their present value.
 // Not here: their past value (market/past).
 
 import { ONE, over, times } from '../core/decimal.js';
+import { valuePrice } from './quotes.js';
 import { store } from './state.js';
 import { quote } from './worth.js';
 
 const { state } = store;
 
 /**
- * The last price of one whole in another asset.
+ * The price of one whole in another asset.
  * @param {string} asset @param {string} target
  * @param {(symbol: string) => bigint | undefined} [lastOf] the price of a market
  * @returns {bigint | undefined} `undefined` where no market tells it
  */
-export function priceIn(asset, target, lastOf = (symbol) => state.tickers.get(symbol)?.last, isFirst = true) {
+export function priceIn(asset, target, lastOf = valuePrice, isFirst = true) {
   if (asset === target) return ONE;
   for (const market of state.markets.values()) {
     const last = lastOf(market.symbol);

@@ -77,6 +77,8 @@ export const store = createStore({
   markets: new Map(),
   /** @type {Map<string, Ticker>} */
   tickers: new Map(),
+  /** @type {Map<string, { bid: bigint, ask: bigint }>} the best prices; 0 for an empty side */
+  quotes: new Map(),
   /** @type {Market | undefined} */
   market: undefined,
   /** @type {{ price: bigint, volume: bigint, remaining: number, received: number } | undefined} of the shown call */

@@ -8,6 +8,7 @@ import { query } from '../market/account.js';
 import { Book } from '../market/book.js';
 import { quoteOf, routesFrom } from '../market/convert.js';
 import { orderOf } from '../market/orders.js';
+import { fetchQuotes } from '../market/quotes.js';
 import { feesOf } from '../market/rules.js';
 import { feesOn, isLive, store } from '../market/state.js';
 import { place } from '../market/trade.js';
@@ -93,6 +94,20 @@ async function execute(quote, market, rate, warning) {
   return t('convert.done', { paid: `${text(paid)} ${from}`, got: `${text(got)} ${to}` });
 }
 
+/**
+ * Returns the open market with the most quoted sides, if any has a quote. The usual quote asset breaks a tie.
+ * @param {Market[]} markets
+ */
+function mostQuoted(markets) {
+  const usual = usualQuote();
+  /** @param {Market} market */
+  function rank({ symbol, status, quote }) {
+    const { bid, ask } = state.quotes.get(symbol) ?? {};
+    return status === 'TRADING' && (bid || ask) ? (ask ? 4 : 0) + (bid ? 2 : 0) + Number(quote === usual) : 0;
+  }
+  return markets.filter(rank).sort((a, b) => rank(b) - rank(a) || a.base.localeCompare(b.base))[0];
+}
+
 export function convert() {
   const from = choiceField(t('convert.from'), [], turn);
   const swap = el('button', { type: 'button', class: 'link', onclick: reverse }, t('convert.swap'));
@@ -124,6 +139,9 @@ export function convert() {
   /** @type {{ symbol: string, book: Book } | undefined} */
   let known;
   let isBusy = false;
+  /** The page chooses a pair with quotes only once, and not after the customer has touched the form. */
+  let isSettled = false;
+  for (const name of ['input', 'change', 'click']) form.addEventListener(name, () => (isSettled = true), true);
 
   const free = () => state.balances.get(from.select.value)?.free ?? 0n;
   const routes = (asset = from.select.value) => routesFrom(state.markets.values(), asset);
@@ -146,8 +164,11 @@ export function convert() {
     const listed = [...state.markets.values()].filter((one) => one.isListed);
     /** @param {Iterable<string>} assets @returns {[string, string][]} */
     const options = (assets) => [...new Set(assets)].sort().map((one) => [one, one]);
-    setOptions(from.select, options(listed.flatMap((one) => [one.base, one.quote])), from.select.value || usualQuote());
-    setOptions(to.select, options(routes().keys()));
+    const paid = isSettled ? from.select.value : (mostQuoted(listed)?.quote ?? usualQuote());
+    setOptions(from.select, options(listed.flatMap((one) => [one.base, one.quote])), paid);
+    const best = isSettled && chosen() ? undefined : mostQuoted([...routes().values()]);
+    setOptions(to.select, options(routes().keys()), best && (best.base === paid ? best.quote : best.base));
+    if (best) isSettled = true;
     amount.setUnit(from.select.value);
     all.hidden = !state.hasBalances;
     say(all, t('withdraw.max', { amount: text(free()) }));
@@ -211,8 +232,8 @@ export function convert() {
   }
 
   setInterval(refresh, PAUSE);
-  store.on(['markets', 'balances', 'account', 'fees', 'link'], paint);
+  store.on(['markets', 'balances', 'account', 'fees', 'link', 'tickers'], paint);
   // The next customer on this page must not see the result.
   store.on(['account'], () => state.session || say(result, ''));
-  return { element, show: turn };
+  return { element, show: () => (void fetchQuotes(), turn()) };
 }

@@ -13,6 +13,7 @@ import { canSignUp } from '../views/header.js';
 import { marketName, marketURL } from '../views/lists.js';
 import { change, searchField, starButton } from '../views/market.js';
 import { delistingText, statusName } from '../views/status.js';
+import { priceOf, sayPrice } from '../views/tape.js';
 import { assetLabel, assetName } from './asset.js';
 import { trend } from './trend.js';
 
@@ -32,13 +33,13 @@ const [ALL, FAVOURITES] = ['*', '★'];
 const NONE = { last: 0n, open: 0n, high: 0n, low: 0n, volume: 0n, turnover: 0n };
 /** @param {Market} market */
 const day = (market) => state.tickers.get(market.symbol) ?? NONE;
-/** @param {'last' | 'high' | 'low'} key */
+/** @param {'high' | 'low'} key */
 const price = (key) => (/** @type {Market} */ one) => (day(one)[key] ? text(day(one)[key], one.priceDecimals) : '–');
 
 /** @type {Column[]} */
 const COLUMNS = [
   { name: t('column.market'), kind: '', rank: (one) => one.symbol },
-  { name: t('overview.last'), kind: 'number', text: price('last'), rank: (one) => day(one).last },
+  { name: t('overview.last'), kind: 'number', rank: (one) => priceOf(one).price },
   {
     name: t('day.change'),
     kind: 'number',
@@ -69,6 +70,7 @@ function line(market) {
   return Object.assign(el('tr', {}, ...cells), {
     update() {
       COLUMNS.forEach((column, i) => column.text && say(cells[i], column.text(market)));
+      sayPrice(cells[1], market);
       const { sign } = change(day(market));
       for (const cell of cells.slice(2, 4)) mood(cell, { buy: sign > 0, sell: sign < 0 });
       star.paint();

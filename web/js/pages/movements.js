@@ -77,9 +77,9 @@ export function movements() {
   /** @param {Movement} one */
   async function cancel(one) {
     const isSure = await ask({
-      title: t('common.cancel'),
+      title: t('wallet.cancel'),
       body: [el('p', {}, t('wallet.cancelText', { amount: amountOf(one) }))],
-      yes: t('common.cancel'),
+      yes: t('wallet.cancel'),
       tone: 'selling',
     });
     if (!isSure) return;

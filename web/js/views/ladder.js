@@ -8,7 +8,7 @@ import { floor, share, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { t } from '../text/text.js';
-import { tone } from './tape.js';
+import { sayPrice, tone } from './tape.js';
 
 const { state } = store;
 const ROW = 20;
@@ -133,7 +133,7 @@ export function ladder(onpick) {
     );
   });
 
-  store.on(['book', 'market', 'orders', 'tape'], () => {
+  store.on(['book', 'market', 'orders', 'tape', 'tickers'], () => {
     const { book, market } = state;
     if (!market) return;
     const size = BigInt(group.value || market.tick);
@@ -150,8 +150,7 @@ export function ladder(onpick) {
     for (const { half, way, levels } of sides) {
       half.lines.forEach((one, i) => one.set(levels[i], most, !!levels[i] && own.has(way + levels[i].price)));
     }
-    const price = state.tape[0]?.price ?? state.tickers.get(market.symbol)?.last;
-    say(last, price && market.isListed ? text(price, market.priceDecimals) : '–');
+    sayPrice(last, market);
     mood(last, tone(state.tape[0]));
     const [bid, ask] = [book.bids.prices[0], book.asks.prices[0]];
     say(

@@ -1,14 +1,14 @@
 // market: the bar of the market that is shown, and the list from which another one is chosen.
 // Not here: the chart.
 
-import { brief, decimalsOf, over, text } from '../core/decimal.js';
+import { brief, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
 import { bare, needTickers } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { marketURL } from './lists.js';
 import { statusName } from './status.js';
-import { tone } from './tape.js';
+import { sayPrice, tone } from './tape.js';
 
 const { state } = store;
 /** @typedef {import('../market/state.js').Market} Market */
@@ -63,13 +63,12 @@ export function market() {
     list.element,
   );
 
-  store.on(['market', 'tickers', 'tape', 'link'], () => {
+  store.on(['market', 'tickers', 'tape', 'link', 'book'], () => {
     const { market: present } = state;
     if (!present) return;
     const ticker = state.tickers.get(present.symbol);
-    const last = present.isListed ? (state.tape[0]?.price ?? ticker?.last) : undefined;
     say(name, `${present.base}/${present.quote}`);
-    say(price, last ? text(last, present.priceDecimals) : '–');
+    const shown = sayPrice(price, present);
     mood(price, { ...tone(state.tape[0]), old: state.isOld });
     const moved = change(ticker);
     say(facts.change.value, moved.text);
@@ -79,11 +78,7 @@ export function market() {
     say(facts.volume.value, ticker ? `${brief(ticker.volume)} ${present.base}` : '–');
     say(facts.turnover.value, ticker ? `${brief(ticker.turnover)} ${present.quote}` : '–');
     const title = `${present.base}/${present.quote} · ${state.about.name}`;
-    document.title = element.closest('[hidden]')
-      ? state.about.name
-      : last
-        ? `${text(last, present.priceDecimals)} ${title}`
-        : title;
+    document.title = element.closest('[hidden]') ? state.about.name : `${shown} ${title}`.trim();
   });
   return { element, open: () => list.toggle() };
 }
@@ -169,7 +164,7 @@ function marketList() {
       update() {
         const ticker = state.tickers.get(one.symbol);
         star.paint();
-        say(price, ticker?.last ? text(ticker.last, decimalsOf(one.tick)) : '–');
+        sayPrice(price, one);
         const moved = change(ticker);
         say(day, statusName(one) || moved.text);
         mood(day, { buy: moved.sign > 0, sell: moved.sign < 0 });
@@ -189,8 +184,10 @@ function marketList() {
   element.addEventListener('toggle', () => {
     needTickers(element, element.matches(':popover-open'));
     paint();
-    if (element.matches(':popover-open')) search.focus();
-    else search.value = '';
+    if (!element.matches(':popover-open')) return void (search.value = '');
+    search.focus();
+    // Without it, only the markets that have not traded lack a price.
+    import('../market/quotes.js').catch(() => {});
   });
   element.addEventListener('keydown', (event) => {
     const all = [...element.querySelectorAll('button.markets-pick')];

@@ -1,4 +1,4 @@
-// tape: the latest trades of the market.
+// tape: the latest trades of the market, and a market's price.
 // Not here: trades of one's own (views/orders).
 
 import { text } from '../core/decimal.js';
@@ -15,6 +15,33 @@ const ROW = 20;
  * @param {import('../market/state.js').Deal | undefined} deal
  */
 export const tone = (deal) => ({ buy: deal?.isSale === false, sell: deal?.isSale === true });
+
+/**
+ * Returns the price of a market's last trade, or of its quotes until it has traded. It is 0 without either.
+ * @param {import('../market/rules.js').Market} market
+ */
+export function priceOf(market) {
+  const isShown = market === state.market;
+  if (!market.isListed) return { price: 0n };
+  const last = (isShown && state.tape[0]?.price) || state.tickers.get(market.symbol)?.last;
+  // Without a ticker, the market may have traded.
+  if (last !== 0n) return { price: last ?? 0n };
+  const { bid = 0n, ask = 0n } = state.quotes.get(market.symbol) ?? {};
+  const price = isShown ? (state.book.middle ?? 0n) : bid && ask ? (bid + ask) / 2n : bid || ask;
+  return { price, isQuoted: price > 0n };
+}
+
+/**
+ * Shows a market's price, and returns that text. A price from the quotes is marked as approximate.
+ * @param {HTMLElement} element @param {import('../market/rules.js').Market} market
+ */
+export function sayPrice(element, market) {
+  const { price, isQuoted } = priceOf(market);
+  const shown = price ? `${isQuoted ? '≈ ' : ''}${text(price, market.priceDecimals)}` : '';
+  say(element, shown || '–');
+  element.title = isQuoted ? t('book.quoted') : '';
+  return shown;
+}
 
 /** Whether the market has never seen a trade. */
 export const isUntraded = () => state.tape.length === 0 && state.tickers.get(state.market?.symbol ?? '')?.last === 0n;
