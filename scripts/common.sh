@@ -33,6 +33,20 @@ need_build_packages() {
     libsecp256k1-dev libpcre2-dev "$@"
 }
 
+# Creates or completes a Python environment with the packages of the named files.
+need_venv() { # need_venv FOLDER REQUIREMENTS ...
+  local folder=$1 wanted
+  shift
+  wanted=$(sha256sum "$@")
+  [[ -f $folder/requirements.done && $(cat "$folder/requirements.done") == "$wanted" ]] && return
+  echo "Preparing $folder"
+  [[ -x $folder/bin/python3 ]] || python3 -m venv "$folder" || die "python3 -m venv failed"
+  # Compiling every module takes longer than installing it, and the tests import few of them.
+  "$folder/bin/pip" install --quiet --disable-pip-version-check --no-compile "${@/#/--requirement=}" ||
+    die "pip install failed"
+  echo "$wanted" >"$folder/requirements.done"
+}
+
 # The programs that are built and installed.
 # shellcheck disable=SC2034 # used by the scripts that source this one
 products=(exnode exctl exbench excustody)

@@ -19,7 +19,7 @@ need_linters
 tools=.build/python/lint/bin
 # Some files in scripts are links into demo, and are checked there.
 files() { find "${@:2}" -maxdepth 1 -type f -name "*.$1" | sort; }
-mapfile -t python < <(files py scripts demo demo/ethereum demo/rehearsal web deploy/helm/castle/files)
+mapfile -t python < <(files py scripts demo demo/{ethereum,hummingbot,rehearsal} web deploy/helm/castle/files)
 failed=()
 echo "[1/4] swift-format"
 swift format lint --strict --parallel --recursive Package.swift Sources Tests || {

@@ -10,25 +10,15 @@ need_python() { need_venv .venv Tests/requirements.txt demo/ethereum/requirement
 # Creates the environment of the linters and MkDocs. It is separate so that make check needs no test packages.
 need_linters() { need_venv .build/python/lint scripts/requirements.txt; }
 
-need_venv() { # need_venv FOLDER REQUIREMENTS ...
-  local folder=$1 wanted
-  shift
-  wanted=$(sha256sum "$@")
-  [[ -f $folder/requirements.done && $(cat "$folder/requirements.done") == "$wanted" ]] && return
-  echo "Preparing $folder"
-  [[ -x $folder/bin/python3 ]] || python3 -m venv "$folder" || die "python3 -m venv failed"
-  # Compiling every module takes longer than installing it, and the tests import few of them.
-  "$folder/bin/pip" install --quiet --disable-pip-version-check --no-compile "${@/#/--requirement=}" ||
-    die "pip install failed"
-  echo "$wanted" >"$folder/requirements.done"
-}
-
 # Creates the environments of the trading bots. They are separate because hummingbot's wheel requires Python 3.12,
 # nautilus_trader 2 requires 3.13, and nautilus_trader 1 and ccxt pin different versions of uvloop.
 need_bots() {
   need_environment bots 3.12
   need_environment nautilus1 3.13
   need_environment nautilus2 3.13
+  # As the manual installs it, which compiles it on Debian 12.
+  need_packages python3-dev
+  PIP_NO_DEPS=1 need_venv .build/python/hummingbot demo/hummingbot/requirements.txt
 }
 
 # Creates .build/python/$1 with Python $2 and the packages pinned in Tests/Compat/$1.txt. The packages in $1-alone.txt,

@@ -78,6 +78,7 @@ run_suite() {
         suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest "${pytest_options[@]}" \
           "Tests/Compat/test_${pair%:*}.py"
       done
+      [[ -z ${ALL:-} ]] || suite liquidity .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Compat/test_liquidity.py
       ;;
     deploy) for pair in monitoring aws chart kubernetes; do suite "$pair" scripts/deploy-check.sh "$pair"; done ;;
   esac

@@ -12,7 +12,8 @@ from venue import Venue, stay_on_loopback  # noqa: E402
 
 stay_on_loopback()
 # The bots have Python environments of their own (scripts/python.sh). `make compat ALL=1` names these files explicitly.
-collect_ignore = [f"test_{name}.py" for name in ("freqtrade", "hummingbot", "fall", "nautilus1", "nautilus2")]
+collect_ignore = [
+    f"test_{name}.py" for name in ("freqtrade", "hummingbot", "fall", "liquidity", "nautilus1", "nautilus2")]
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ TRIED = {
     "ccxt": ["ccxt", "ccxt_pro"], "python-binance": ["python_binance"], "binance-sdk-spot": ["binance_sdk"],
     "binance-connector": ["binance_connector"], "unicorn-binance-websocket-api": ["unicorn"],
     "unicorn-binance-local-depth-cache": ["unicorn"], "freqtrade": ["freqtrade", "fall"],
-    "hummingbot": ["hummingbot", "fall"], "nautilus_trader": ["nautilus1", "nautilus2"]}
+    "hummingbot": ["hummingbot", "fall", "liquidity"], "nautilus_trader": ["nautilus1", "nautilus2"]}
 
 
 def listed():
@@ -33,5 +33,6 @@ def test_the_page_lists_every_client():
 
 
 def test_the_page_lists_the_pinned_versions():
-    pins = "\n".join(file.read_text() for file in [HERE.parent / "requirements.txt", *HERE.glob("*.txt")])
+    files = [HERE.parent / "requirements.txt", ROOT / "demo/hummingbot/requirements.txt", *HERE.glob("*.txt")]
+    pins = "\n".join(file.read_text() for file in files)
     assert {pin for pin in re.findall(r"^(\S+)==(\S+)", pins, re.M) if pin[0] in TRIED} == listed()

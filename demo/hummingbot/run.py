@@ -1,0 +1,158 @@
+"""Runs Hummingbot's pure market making strategy on one market of a Castle exchange, with a watchdog.
+
+It waits for an outside price and an open market. If either stops, it cancels the account's orders on that market, and
+starts again. Ctrl-C or SIGTERM cancels them, and exits. It contacts only the exchange and the price source.
+"""
+
+import argparse
+import asyncio
+import contextlib
+import json
+import logging
+import os
+import signal
+import sys
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, NoReturn
+
+import aiohttp
+import yaml
+from hummingbot.client.config.client_config_map import ClientConfigMap
+from hummingbot.client.config.config_helpers import ClientConfigAdapter, load_strategy_config_map_from_file
+from hummingbot.client.hummingbot_application import HummingbotApplication
+from hummingbot.connector.exchange.binance import binance_constants
+from hummingbot.core.gateway.gateway_http_client import GatewayHttpClient
+from hummingbot.core.network_iterator import NetworkStatus
+from hummingbot.core.rate_oracle.rate_oracle import RateOracle
+from hummingbot.strategy import api_asset_price_delegate
+from watchdog import Account, Problem, Source, Watchdog, log
+
+FIXED = {"template_version": 24, "strategy": "pure_market_making", "exchange": "binance", "price_source": "custom_api"}
+REQUIRED = ("market", "order_amount", "bid_spread", "ask_spread", "order_refresh_time", "price_source_custom_api")
+# The errors of a wrong key, secret or symbol, which waiting cannot fix.
+PERMANENT = (-1022, -1100, -1121, -2014, -2015)
+
+
+def fail(problem: str) -> NoReturn:
+    """Like every exit here, skips Python's cleanup, in which Hummingbot's remaining tasks would only log errors."""
+    print(f"run.py: {problem}", file=sys.stderr, flush=True)
+    os._exit(64)
+
+
+def read_key(path: Path) -> dict[str, str]:
+    try:
+        made = json.loads(path.read_bytes())
+        return {name: made[name].strip() for name in ("apiKey", "secretKey")}
+    except OSError as error:
+        fail(f"cannot read the key file {path}: {error.strerror}")
+    except (ValueError, KeyError, TypeError, AttributeError):
+        fail(f"{path} has no apiKey and secretKey; it must hold the output of 'exctl account create -o json'")
+
+
+async def read_strategy(path: Path) -> dict[str, Any]:
+    """Loads the file into Hummingbot, which would ignore an unknown or invalid setting, and returns the values."""
+    try:
+        given = dict(yaml.safe_load(path.read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError, yaml.YAMLError) as error:
+        fail(f"cannot read the strategy {path}, which must be YAML in UTF-8: {error}")
+    for name, value in FIXED.items():
+        if given.pop(name, None) != value:
+            fail(f"{path} must have the line '{name}: {value}'")
+    loaded = {name: one.value for name, one in (await load_strategy_config_map_from_file(path)).items()}
+    for name in (*REQUIRED, *(name for name in given if given[name] is not None)):
+        if name not in loaded:
+            fail(f"{path} has the unknown setting '{name}'; remove it")
+        if loaded[name] is None:
+            fail(f"{path} has no valid value for {name}: {given.get(name)!r}")
+    if loaded["market"].count("-") != 1 or loaded["market"] != loaded["market"].upper():
+        fail(f"{path} has the market '{loaded['market']}'; write it as in ETH-USDT")
+    return loaded
+
+
+def create_bot(url: str) -> Any:
+    """Returns Hummingbot's trading core, with its Binance connector pointed at the exchange."""
+    binance_constants.REST_URL = f"{url}/api/"
+    binance_constants.WSS_URL = f"ws{url.removeprefix('http')}/ws"
+    binance_constants.WSS_API_URL = f"ws{url.removeprefix('http')}/ws-api/v3"
+    # These would poll a local port for decentralised exchanges, and a third exchange for profit reports.
+    GatewayHttpClient.start_monitor = RateOracle.start = lambda _: None
+    # The book is empty for about two ticks whenever the bot replaces its orders.
+    client = ClientConfigMap(tick_size=0.1, anonymized_metrics_mode="anonymized_metrics_disabled")
+    core = HummingbotApplication.main_application(ClientConfigAdapter(client), headless_mode=True).trading_core
+    # Its database of orders would grow without a bound, and the exchange has the same history.
+    core.initialize_markets_recorder = lambda: None
+    return core
+
+
+async def patiently(step: Callable[[], Awaitable[Any]]) -> Any:
+    """Repeats a step until it succeeds, and logs each new reason for the wait."""
+    logged = ""
+    while True:
+        try:
+            return await step()
+        except Problem as problem:
+            if problem.code in PERMANENT:
+                fail(f"{problem}; check the key and the market's name")
+            if str(problem) != logged:
+                log.warning("waiting: %s", logged := str(problem))
+        await asyncio.sleep(1)
+
+
+async def quote(url: str, key: dict[str, str], path: Path) -> None:
+    """Runs the bot until the watchdog stops it."""
+    core = create_bot(url)
+    settings = await read_strategy(path)
+    keys = {"binance_api_key": key["apiKey"], "binance_api_secret": key["secretKey"]}
+    core.connector_manager.create_connector("binance", [settings["market"]], api_keys=keys)
+    async with aiohttp.ClientSession() as session:
+        account = Account(session, url, key, settings["market"].replace("-", ""))
+        rights = await patiently(lambda: account.call("GET", "/sapi/v1/account/apiRestrictions"))
+        if rights["enableWithdrawals"] or rights["enableInternalTransfer"] or not rights["enableSpotAndMarginTrading"]:
+            fail("the key must have only the permission 'trade'; create one with 'exctl key create'")
+        watchdog = Watchdog(Source(session, settings["price_source_custom_api"]), account, settings["max_order_age"])
+        # Hummingbot's own feed reads only a bare number, and never notices that it is old.
+        api_asset_price_delegate.CustomAPIDataFeed = lambda **_: SimpleNamespace(
+            start=lambda: None, get_price=watchdog.price, network_status=NetworkStatus.CONNECTED)
+        await patiently(account.cancel_all)
+        await patiently(watchdog.check)
+        try:
+            if not await core.start_strategy(FIXED["strategy"]) or not core.strategy:
+                fail(f"Hummingbot could not start with {path}; see its messages above")
+            log.info("quoting %s around %s", account.symbol, watchdog.latest)
+            await watchdog.run()
+        finally:
+            await core.stop_strategy()
+            # The countdown stays on, and cancels any order that this request misses.
+            with contextlib.suppress(Problem):
+                await account.cancel_all()
+
+
+async def run(arguments: argparse.Namespace) -> None:
+    quoting = asyncio.create_task(quote(arguments.url.rstrip("/"), read_key(arguments.key_file), arguments.strategy))
+    for number in (signal.SIGINT, signal.SIGTERM):
+        asyncio.get_running_loop().add_signal_handler(number, quoting.cancel)
+    try:
+        await quoting
+    except asyncio.CancelledError:
+        log.info("stopped")
+        os._exit(0)
+    log.warning("the bot is stopped, and starts again")
+    os.execv(sys.executable, sys.orig_argv)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("strategy", type=Path, help="your copy of strategy.yml")
+    parser.add_argument("--url", required=True, help="the exchange's API, such as https://castle.example")
+    parser.add_argument("--key-file", type=Path, required=True, help="a JSON file with apiKey and secretKey")
+    arguments = parser.parse_args()
+    if not arguments.url.startswith(("http://", "https://")):
+        fail(f"--url must start with http:// or https://, got '{arguments.url}'")
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s", force=True)
+    asyncio.run(run(arguments))
+
+
+if __name__ == "__main__":
+    main()
