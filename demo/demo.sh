@@ -60,7 +60,6 @@ case ${CASTLE_CHAIN:-} in
     . "$here/regtest.sh"
     ;;
   ethereum)
-    [[ -f $here/ethereum.sh ]] || die "the package has no Ethereum test chain; run make run CHAIN=ethereum in the sources"
     # shellcheck source=../demo/ethereum.sh
     . "$here/ethereum.sh"
     ;;

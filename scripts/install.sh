@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# install.sh: puts programs, their Swift library, manual pages, completions, the demonstration, the FIX data
-# dictionaries, the licence notices and the systemd units below PREFIX (/usr/local); DESTDIR goes in front of it (make
-# install). CASTLE_BUILD names a folder with programs that were built before.
+# install.sh: puts programs, their Swift library, the manual and its tools, manual pages, completions, the
+# demonstration, the FIX data dictionaries, the licence notices and the systemd units below PREFIX (/usr/local); DESTDIR
+# goes in front of it (make install). CASTLE_BUILD names a folder with programs that were built before.
 #
 # What is there afterwards needs no Swift, and may be moved as a whole: programs look for their libraries beside them.
 # CASTLE_ALONE=yes adds all other libraries but the C library, so that no package is needed, either.
@@ -66,8 +66,12 @@ install_help() {
 }
 
 install_demo() {
-  put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py demo/kyc.py demo/fix_order.py
-  put 644 "$root/lib/castle" scripts/common.sh demo/introduce.sh demo/regtest.sh
+  put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py demo/kyc.py demo/fix_order.py demo/environment.sh
+  put 644 "$root/lib/castle" scripts/common.sh demo/introduce.sh demo/regtest.sh demo/ethereum.sh
+  put 644 "$root/lib/castle/rehearsal" demo/rehearsal/*.{py,sh,txt}
+  put 644 "$root/lib/castle/hummingbot" demo/hummingbot/*.{py,txt,yml}
+  put 644 "$root/lib/castle/ethereum" demo/ethereum/*.{py,txt,vy}
+  put 755 "$root/lib/castle/ethereum" demo/ethereum/testchain.sh
   scripts/web-assets.sh .build/web-vendor
   put 644 "$root/share/castle/web" .build/web-vendor/{lightweight-charts.js,LICENSE,NOTICE}
 }
@@ -81,8 +85,10 @@ install_programs
 install_help
 install_demo
 put 644 "$root/share/doc/castle" deploy/deb/copyright
+manual=$(realpath "$root/share/doc/castle")/manual
+(cd docs && find . -type f -exec install -D -m 644 {} "$manual/{}" \;)
 put 644 "$root/share/castle/fix" deploy/fix/*.xml
 install -d "$root/lib/systemd/system"
-for unit in castle.service castle-backup.service castle-custody@.service; do
+for unit in castle.service castle-{backup,custody@,export@,identity}.service; do
   sed "s|/usr/bin/|$prefix/bin/|" "deploy/deb/$unit" >"$root/lib/systemd/system/$unit"
 done

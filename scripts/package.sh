@@ -19,7 +19,7 @@ architecture=$(dpkg --print-architecture)
 write_documents() {
   local folder=$1/usr/share/doc/castle
   install -d "$folder/examples"
-  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody,custody-ethereum}.conf
+  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody,custody-ethereum,export,identity}.conf
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
@@ -47,7 +47,7 @@ Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$1" | cut -f1)
 Depends: ${depends#shlibs:Depends=}, adduser
 Recommends: ca-certificates, curl, openssl, python3
-Suggests: librdkafka1, litecoind
+Suggests: g++, jq, librdkafka1, litecoind, python3-dev, python3-venv
 Section: net
 Priority: optional
 Description: replicated spot exchange with a Binance-compatible API

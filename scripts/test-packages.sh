@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # test-packages.sh [PART ...]: tries everything that others install, each in a new Debian 12 outside the sources (make
-# test-packages): package, archive, image, library. Needs root, for debootstrap.
+# test-packages): package, archive, image, venue, library. Needs root, for debootstrap.
 #
 # The first three start the demonstration and run the commands of the README that kill the leader. They do so in a
-# network of their own, so their ports are free.
+# network of their own, so their ports are free. venue follows the manual from the tutorial to the market maker.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/debian.sh
+. scripts/python.sh
+. scripts/tools.sh
 
 ((EUID == 0)) || die "these tests run debootstrap, which requires root"
 parts=("$@")
-((${#parts[@]} > 0)) || parts=(package archive image library)
+((${#parts[@]} > 0)) || parts=(package archive image venue library)
 
 try_package() {
   cp dist/castle_*.deb "$root/check/castle.deb"
@@ -35,6 +37,15 @@ try_image() {
   inside python3 Tests/Packages/image.py deploy/docker/Dockerfile dist "$root" \
     /check/trade.sh /check/README.md -- demo >"$root/image.txt" 2>&1 || die "the image test failed: $(tail -n 30 "$root/image.txt")"
   system ldconfig -p | grep librdkafka.so.1 >/dev/null || die "the image lacks librdkafka, which Kafka export needs"
+}
+
+try_venue() {
+  need_python
+  need_browser
+  cp dist/castle_*.deb "$root/check/castle.deb"
+  add --no-install-recommends /check/castle.deb
+  install -d -m 777 "$root/try"
+  CASTLE_SYSTEM=$root .venv/bin/python3 -m pytest -q --tb=short -p no:cacheprovider Tests/Web/test_go_live.py -k package
 }
 
 # Somebody's package depends on a clone beside it, as in the README, and is built in debug and release.
@@ -64,7 +75,7 @@ need_packages debootstrap iproute2 python3
 [[ -n $(compgen -G "dist/castle_*.deb") ]] || scripts/package.sh
 trap 'rm -rf "$root"' EXIT
 for part in "${parts[@]}"; do
-  [[ $(type -t "try_$part") == function ]] || die "unknown part '$part'; expected package, archive, image or library"
+  [[ $(type -t "try_$part") == function ]] || die "unknown part '$part'; expected package, archive, image, venue or library"
   start=$SECONDS
   new_system
   install -D -t "$root/check" Tests/Packages/trade.sh README.md

@@ -12,7 +12,7 @@ def read(page):
     return text.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else text
 
 
-def commands(folder, pages):
+def commands(folder, pages, programs=BUILD):
     """The manual's shell blocks, with programs, folder and ports of this test."""
     text = "".join(map(read, pages))
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
@@ -21,7 +21,7 @@ def commands(folder, pages):
     assert wallets or "funds" not in pages
     script += "".join(f"\n{wallet} --help >/dev/null" for wallet in wallets)
     assert "$PWD/.build/release" in script and "data/manual" in script
-    script = script.replace("$PWD/.build/release", str(BUILD)).replace("data/manual", str(folder))
+    script = script.replace("$PWD/.build/release", str(programs)).replace("data/manual", str(folder))
     ports = free_ports(30)
     for first, kind in zip(ports[::10], ("808", "908", "708"), strict=True):
         # A node's id is the last digit of its ports.

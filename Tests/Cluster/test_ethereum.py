@@ -202,7 +202,6 @@ def test_no_key_leaves_the_mnemonic_file(custody):
 def test_the_guide_connects_ethereum(tmp_path):
     pages = ("tutorial", "ethereum", "connector-runbook#Restore an Ethereum connector")
     script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, pages)
-    script = script.replace("../../demo/", f"{ROOT}/demo/")
     done = subprocess.run(
         ["timeout", str(SCENARIO_SECONDS), "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT,
         capture_output=True, text=True)

@@ -27,6 +27,6 @@ def test_hadolint_finds_nothing_in_the_dockerfile() -> None:
     passes(hadolint, "--failure-threshold", "style", ROOT / "deploy" / "docker" / "Dockerfile")
 
 
-@pytest.mark.parametrize("unit", ["castle.service", "castle-backup.service", "castle-custody@.service"])
+@pytest.mark.parametrize("unit", sorted(path.name for path in (ROOT / "deploy" / "deb").glob("*.service")))
 def test_a_unit_is_exposed_by_at_most_two_of_ten(unit: str) -> None:
     passes("systemd-analyze", "security", "--offline=true", "--threshold=20", ROOT / "deploy" / "deb" / unit)

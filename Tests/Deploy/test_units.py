@@ -15,6 +15,16 @@ from trading import trade
 EXAMPLES = "/usr/share/doc/castle/examples"
 SECRET, TOKEN = secrets.token_hex(32), secrets.token_hex(32)
 Nodes = dict[int, Machine]
+RECEIVER = """
+import http.server, os
+class Receiver(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open("/srv/received", "ab") as file:
+            file.write(self.rfile.read(int(self.headers["Content-Length"])) + b"\\n")
+        self.send_response(410 if os.path.exists("/srv/gone") else 204)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", 8089), Receiver).serve_forever()
+"""
 
 
 def admin_urls(members: list[int]) -> str:
@@ -133,6 +143,44 @@ def test_the_backup_unit_saves_what_can_be_restored(nodes: Nodes) -> None:
     nodes[1].wait("exctl snapshot verify /srv/backups")
     nodes[1].shell("systemctl stop castle-backup; exctl snapshot restore /srv/backups --data-dir /srv/node9 --id 9")
     assert nodes[1].shell("systemctl show --value --property Result castle-backup") == "success"
+
+
+def set_up(machine: Machine, user: str, example: str, name: str, role: str) -> None:
+    """Copies a service's example settings, and gives it a token."""
+    machine.shell(f"""
+        apt-get install -y --no-install-recommends curl jq python3 openssl
+        cd /etc/{user}
+        sed 's/10\\.0\\.0/10.71.0/g' {EXAMPLES}/{example}.conf >{name}.conf
+        exctl service create {name} --role {role} -o json | jq -r .token |
+          install -m 600 -o {user} /dev/stdin {name}.token""")
+    assert "Permission denied" in machine.attempt(f"runuser -u {user} -- cat /etc/castle/cluster.secret").stderr
+
+
+def test_the_identity_unit_runs_only_the_operators_copy(nodes: Nodes) -> None:
+    set_up(nodes[1], "castle-identity", "identity", "identity", "identity")
+    nodes[1].shell("systemctl enable --now castle-identity")
+    nodes[1].wait("systemctl is-failed castle-identity")
+    nodes[1].shell("cp /usr/lib/castle/kyc.py /etc/castle-identity; systemctl start castle-identity")
+    # Only a node that has accepted the service's token calls a link invalid.
+    nodes[1].wait("curl -s http://127.0.0.1:8088/verify?token=none | grep 'This link is invalid'")
+
+
+def test_the_exporter_unit_resumes_after_a_kill_and_stays_down_after_an_error(nodes: Nodes) -> None:
+    machine = nodes[1]
+    set_up(machine, "castle-export", "export", "books", "reporting")
+    machine.write("/srv/receiver.py", RECEIVER)
+    machine.shell("""
+        systemd-run python3 /srv/receiver.py
+        cd /etc/castle-export
+        sed -i 's|https://books.example.com|http://127.0.0.1:8089|' books.conf
+        echo whsec_$(openssl rand -base64 32) | install -m 600 -o castle-export /dev/stdin books.secret
+        exctl deposit early USDT 11 --id before
+        systemctl enable --now castle-export@books""")
+    machine.wait("grep -F '\"11.0' /srv/received && test -s /var/lib/castle-export/books/position")
+    machine.shell("systemctl kill --signal KILL castle-export@books; exctl deposit early USDT 12 --id after")
+    machine.wait("grep -F '\"12.0' /srv/received")
+    machine.shell("touch /srv/gone; exctl deposit early USDT 13 --id last")
+    machine.wait("systemctl is-failed castle-export@books")
 
 
 def test_a_purge_stops_the_node_and_leaves_its_data(nodes: Nodes) -> None:

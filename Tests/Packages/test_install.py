@@ -77,6 +77,15 @@ def test_the_unit_starts_the_program_that_was_installed(prefix):
     assert "\nExecStart=/opt/castle/bin/exnode " in (prefix / "lib/systemd/system/castle.service").read_text()
 
 
+def test_the_manual_and_the_scripts_that_it_uses_are_installed(prefix):
+    pages = [page.read_text() for page in (prefix / "share/doc/castle/manual").rglob("*.md")]
+    assert len(pages) == len(list((ROOT / "docs").rglob("*.md")))
+    examples = "".join(block for page in pages for block in re.findall(r"```sh\n(.*?)```", page, re.S))
+    used = set(re.findall(r"\$tools/(\S+)", examples))
+    assert "../../" not in examples and len(used) >= 5
+    assert not [name for name in used if not (prefix / "lib/castle" / name).is_file()]
+
+
 @pytest.mark.parametrize("name", ["order-entry.xml", "market-data.xml"])
 def test_the_fix_dictionaries_are_installed(prefix, name):
     assert (prefix / "share/castle/fix" / name).read_bytes() == (ROOT / "deploy/fix" / name).read_bytes()

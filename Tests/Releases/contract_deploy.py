@@ -115,7 +115,7 @@ def deployment_files():
 
 
 def installation():
-    """Yields the files that `make install` creates, except the libraries of the Swift toolchain."""
+    """Yields the files that `make install` creates, except the Swift toolchain's libraries and the manual's pages."""
     with tempfile.TemporaryDirectory() as folder:
         done = subprocess.run(
             ["make", "install", f"DESTDIR={folder}", "PREFIX=/usr/local"], cwd=ROOT, capture_output=True, text=True,
@@ -124,4 +124,4 @@ def installation():
         prefix = pathlib.Path(folder, "usr", "local")
         return [
             f"installed {path.relative_to(prefix)}" for path in prefix.rglob("*")
-            if path.is_file() and ".so" not in path.suffixes]
+            if path.is_file() and ".so" not in path.suffixes and "manual" not in path.relative_to(prefix).parts]

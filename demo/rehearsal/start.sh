@@ -2,18 +2,19 @@
 #
 #   . start.sh LITECOIN_PORT ETHEREUM_PORT SMTP_PORT WEBHOOK_PORT
 #
-# It defines the functions ltc, eth, await and sell. All servers listen on loopback, and write to the current directory.
+# It defines the functions ltc, eth, await, buy and sell, and sets `charts` to the directory of the chart library. All
+# servers listen on loopback, and write to the current directory.
 # shellcheck disable=SC2034
 
-rehearsal_root=$(realpath -- "$(dirname "${BASH_SOURCE[0]}")/../..")
+rehearsal_tools=$(realpath -- "$(dirname "${BASH_SOURCE[0]}")/..")
 folder=$PWD
 ethereum_port=$2
 # shellcheck source=demo/regtest.sh
-. "$rehearsal_root/demo/regtest.sh"
+. "$rehearsal_tools/regtest.sh"
 chain_port=$1
 
 ltc() { chain "$@"; }
-eth() { "$rehearsal_root/demo/ethereum/testchain.sh" --port "$ethereum_port" "$@"; }
+eth() { "$rehearsal_tools/ethereum/testchain.sh" --port "$ethereum_port" "$@"; }
 
 # await COMMAND: repeats a shell command until it succeeds, for at most two minutes.
 await() {
@@ -40,14 +41,27 @@ limit_order() {
 chain_wait() { await "$*"; }
 die() { echo "$*" >&2 && return 1; }
 
+# A source tree installs what is missing, as make does.
+need_rehearsal_tools() {
+  local program
+  if [[ -f $rehearsal_tools/../Package.swift ]]; then
+    charts=$(dirname "$rehearsal_tools")/.build/web-vendor
+    bash -ec 'cd "$0/.."; . scripts/common.sh; need_packages jq litecoind; scripts/web-assets.sh' "$rehearsal_tools"
+    return
+  fi
+  charts=$(realpath -- "$rehearsal_tools/../../share/castle/web")
+  for program in curl jq litecoind openssl; do
+    command -v $program >/dev/null || die "$program is missing; run: sudo apt install $program" || return
+  done
+}
+
 start_rehearsal() { # SMTP_PORT WEBHOOK_PORT
-  local miner
-  bash -ec 'cd "$0"; . scripts/common.sh; . scripts/python.sh; need_packages jq litecoind python3-venv
-    need_venv .build/python/rehearsal demo/rehearsal/requirements.txt' "$rehearsal_root" || return
+  local miner python
+  need_rehearsal_tools && python=$("$rehearsal_tools/environment.sh" rehearsal) || return
   # The first call installs the test chain's packages.
   eth token >/dev/null || return
-  "$rehearsal_root/.build/python/rehearsal/bin/python3" "$rehearsal_root/demo/rehearsal/inbox.py" "$@" >inbox.log 2>&1 &
-  "$rehearsal_root/demo/ethereum/testchain.sh" --port "$ethereum_port" run eth.blocks >testchain.log 2>&1 &
+  "$python" "$rehearsal_tools/rehearsal/inbox.py" "$@" >inbox.log 2>&1 &
+  "$rehearsal_tools/ethereum/testchain.sh" --port "$ethereum_port" run eth.blocks >testchain.log 2>&1 &
   start_chain_node
   miner=$(ltc getnewaddress) || return
   ltc generatetoaddress 110 "$miner" >/dev/null
