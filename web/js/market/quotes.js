@@ -1,4 +1,4 @@
-// quotes: polls the best bid and ask of all markets, which no stream has. Importing it starts the polling.
+// quotes: polls the best bid and ask of all markets, which no stream has.
 // Not here: showing them as a price (views/tape).
 
 import { units } from '../core/decimal.js';
@@ -8,9 +8,9 @@ import { viewers } from './venue.js';
 
 const { state, mark } = store;
 const PAUSE = 3000;
+let timer = 0;
 
-export const fetchQuotes = reloader(async () => {
-  if (!viewers.size) return;
+const fetchQuotes = reloader(async () => {
   const { body } = await read('/api/v3/ticker/bookTicker');
   for (const one of body) state.quotes.set(one.symbol, { bid: units(one.bidPrice), ask: units(one.askPrice) });
   mark('tickers');
@@ -19,8 +19,14 @@ export const fetchQuotes = reloader(async () => {
 const hasUntraded = () =>
   [...state.markets.values()].some((one) => one.isListed && !state.tickers.get(one.symbol)?.last);
 
-void fetchQuotes();
-setInterval(() => !document.hidden && state.link === 'live' && hasUntraded() && fetchQuotes(), PAUSE);
+const isNeeded = () => viewers.size > 0 && !document.hidden && state.link === 'live' && hasUntraded();
+
+/** Fetches the quotes now, and again while an open view shows a market that has not traded. */
+export function followQuotes() {
+  void fetchQuotes();
+  clearInterval(timer);
+  timer = setInterval(() => isNeeded() && fetchQuotes(), PAUSE);
+}
 
 /**
  * Returns the price at which holdings are valued. Anyone can place a lone or distant quote, so those do not count.

@@ -184,10 +184,8 @@ function marketList() {
   element.addEventListener('toggle', () => {
     needTickers(element, element.matches(':popover-open'));
     paint();
-    if (!element.matches(':popover-open')) return void (search.value = '');
-    search.focus();
-    // Without it, only the markets that have not traded lack a price.
-    import('../market/quotes.js').catch(() => {});
+    if (element.matches(':popover-open')) search.focus();
+    else search.value = '';
   });
   element.addEventListener('keydown', (event) => {
     const all = [...element.querySelectorAll('button.markets-pick')];
