@@ -316,6 +316,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/outcomes.js"
 }, js_views_past_js[] = {
 #embed "../../web/js/views/past.js"
+}, js_views_picker_js[] = {
+#embed "../../web/js/views/picker.js"
 }, js_views_proof_js[] = {
 #embed "../../web/js/views/proof.js"
 }, js_views_review_js[] = {
@@ -505,6 +507,7 @@ static const cweb_file files[] = {
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
   {"js/views/outcomes.js", js_views_outcomes_js, sizeof js_views_outcomes_js},
   {"js/views/past.js", js_views_past_js, sizeof js_views_past_js},
+  {"js/views/picker.js", js_views_picker_js, sizeof js_views_picker_js},
   {"js/views/proof.js", js_views_proof_js, sizeof js_views_proof_js},
   {"js/views/review.js", js_views_review_js, sizeof js_views_review_js},
   {"js/views/session.js", js_views_session_js, sizeof js_views_session_js},

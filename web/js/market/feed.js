@@ -296,6 +296,4 @@ export function needTickers(view, isNeeded) {
   if (isNeeded) viewers.add(view);
   else viewers.delete(view);
   subscribe();
-  // If the module fails to load, only the markets that have not traded lack a price.
-  if (isNeeded) import('./quotes.js').then((quotes) => quotes.followQuotes()).catch(() => {});
 }

@@ -8,6 +8,7 @@ import { query } from '../market/account.js';
 import { Book } from '../market/book.js';
 import { quoteOf, routesFrom } from '../market/convert.js';
 import { orderOf } from '../market/orders.js';
+import { followQuotes } from '../market/quotes.js';
 import { feesOf } from '../market/rules.js';
 import { feesOn, isLive, store } from '../market/state.js';
 import { place } from '../market/trade.js';
@@ -234,5 +235,5 @@ export function convert() {
   store.on(['markets', 'balances', 'account', 'fees', 'link', 'tickers'], paint);
   // The next customer on this page must not see the result.
   store.on(['account'], () => state.session || say(result, ''));
-  return { element, show: turn };
+  return { element, show: () => (followQuotes(), turn()) };
 }

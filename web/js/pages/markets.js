@@ -1,9 +1,10 @@
 // markets: the overview on which visitors land, with a search, tabs, favourites and sortable columns.
-// Not here: the short list on the trade page (views/market).
+// Not here: the short list on the trade page (views/picker).
 
 import { brief, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
 import { bare } from '../market/feed.js';
+import { followQuotes } from '../market/quotes.js';
 import { store } from '../market/state.js';
 import { quote } from '../market/worth.js';
 import { priceIn } from '../market/holdings.js';
@@ -11,9 +12,10 @@ import { t } from '../text/more.js';
 import { ratesText } from '../views/facts.js';
 import { canSignUp } from '../views/header.js';
 import { marketName, marketURL } from '../views/lists.js';
-import { change, searchField, starButton } from '../views/market.js';
+import { searchField } from '../views/market.js';
+import { starButton } from '../views/picker.js';
 import { delistingText, statusName } from '../views/status.js';
-import { priceOf, sayPrice } from '../views/tape.js';
+import { change, priceOf, sayPrice } from '../views/tape.js';
 import { assetLabel, assetName } from './asset.js';
 import { trend } from './trend.js';
 
@@ -151,5 +153,5 @@ export function markets() {
   }
 
   store.on(['markets', 'tickers', 'fees', 'account', 'link', 'choices', 'venue'], paint);
-  return { element, show: paint };
+  return { element, show: () => (followQuotes(), paint()) };
 }

@@ -6,6 +6,7 @@ import { el, mood, say } from '../core/dom.js';
 import { line } from '../core/shape.js';
 import { fetchMovements, fetchProgress, fetchTerms } from '../market/money.js';
 import { lately } from '../market/past.js';
+import { followQuotes } from '../market/quotes.js';
 import { isLive, store } from '../market/state.js';
 import { quote, usual } from '../market/worth.js';
 import { holdings, priceIn } from '../market/holdings.js';
@@ -133,6 +134,7 @@ export function wallet() {
   return {
     element,
     show() {
+      followQuotes();
       paint();
       refresh();
       void tiers.show();

@@ -1,30 +1,15 @@
 // market: the bar of the market that is shown, and the list from which another one is chosen.
-// Not here: the chart.
+// Not here: the chart, and the rows of that list (views/picker).
 
-import { brief, over, text } from '../core/decimal.js';
-import { el, mood, rows, say } from '../core/dom.js';
-import { bare, needTickers } from '../market/feed.js';
-import { choose, store } from '../market/state.js';
+import { brief, text } from '../core/decimal.js';
+import { el, mood, say } from '../core/dom.js';
+import { needTickers } from '../market/feed.js';
+import { store } from '../market/state.js';
 import { t } from '../text/text.js';
-import { marketURL } from './lists.js';
-import { statusName } from './status.js';
-import { sayPrice, tone } from './tape.js';
+import { later } from './messages.js';
+import { change, sayPrice, tone } from './tape.js';
 
 const { state } = store;
-/** @typedef {import('../market/state.js').Market} Market */
-
-/**
- * The change of a day as people read it.
- * @param {import('../market/state.js').Ticker | undefined} ticker
- */
-export function change(ticker) {
-  if (!ticker || ticker.open === 0n) return { text: '–', sign: 0 };
-  const part = over(ticker.last - ticker.open, ticker.open) * 100n;
-  const rounded = (part < 0n ? -part : part) + 500_000n;
-  const digits = text(rounded, 2);
-  const sign = rounded < 1_000_000n ? 0 : part < 0n ? -1 : 1;
-  return { text: `${sign < 0 ? '−' : sign > 0 ? '+' : ''}${digits} %`, sign };
-}
 
 export function market() {
   const name = el('span', { class: 'market-name' });
@@ -94,98 +79,23 @@ export function searchField() {
   });
 }
 
-/**
- * The button that makes a market a favourite.
- * @param {string} name the market's symbol
- */
-export function starButton(name) {
-  const isOn = () => state.choices.stars.includes(name);
-  const onclick = () => {
-    const { stars } = state.choices;
-    choose({ stars: isOn() ? stars.filter((one) => one !== name) : [...stars, name] });
-  };
-  const element = el('button', { class: 'markets-star', onclick });
-  return {
-    element,
-    paint() {
-      say(element, isOn() ? '★' : '☆');
-      element.setAttribute('aria-label', t(isOn() ? 'market.unpin' : 'market.pin', { name }));
-    },
-  };
-}
-
 function marketList() {
   const search = searchField();
-  const body = el('div', { class: 'markets-rows' });
-  const nothing = el('p', { class: 'soft markets-none' }, t('market.none'));
-  /** @type {HTMLElement & { hidePopover?: () => void, togglePopover?: () => void }} */
+  /** @type {HTMLElement & { togglePopover?: () => void }} */
   const element = el(
     'div',
     { class: 'markets', popover: 'auto', role: 'dialog', 'aria-label': t('page.markets') },
     search,
-    body,
-    nothing,
   );
+  /** @type {Promise<(() => void) | void> | undefined} */
+  let filled;
 
-  function wanted() {
-    const sought = bare(search.value);
-    const stars = new Set(state.choices.stars);
-    /** @param {Market} one */
-    const worth = (one) => state.tickers.get(one.symbol)?.turnover ?? 0n;
-    return [...state.markets.values()]
-      .filter((one) => one.isListed && bare(one.symbol).includes(sought))
-      .sort(
-        (a, b) =>
-          Number(stars.has(b.symbol)) - Number(stars.has(a.symbol)) ||
-          Number(worth(b) > worth(a)) - Number(worth(b) < worth(a)),
-      );
-  }
-
-  /** @param {Market} one */
-  function choice(one) {
-    const price = el('span', { class: 'number' });
-    const day = el('span', { class: 'number' });
-    const star = starButton(one.symbol);
-    const pick = el(
-      'button',
-      {
-        class: 'markets-pick',
-        onclick: () => {
-          element.hidePopover?.();
-          location.hash = marketURL(one.symbol);
-        },
-      },
-      el('span', { class: 'markets-name' }, `${one.base}/${one.quote}`),
-      price,
-      day,
-    );
-    const row = el('div', { class: 'markets-row' }, star.element, pick);
-    return Object.assign(row, {
-      update() {
-        const ticker = state.tickers.get(one.symbol);
-        star.paint();
-        sayPrice(price, one);
-        const moved = change(ticker);
-        say(day, statusName(one) || moved.text);
-        mood(day, { buy: moved.sign > 0, sell: moved.sign < 0 });
-        mood(row, { chosen: one === state.market });
-      },
-    });
-  }
-
-  const paint = () => {
-    if (!element.matches(':popover-open')) return;
-    const found = wanted();
-    rows(body, found, (one) => one.symbol, choice);
-    nothing.hidden = found.length > 0;
-  };
-  store.on(['tickers', 'markets', 'choices', 'market'], paint);
-  search.addEventListener('input', paint);
   element.addEventListener('toggle', () => {
     needTickers(element, element.matches(':popover-open'));
-    paint();
-    if (element.matches(':popover-open')) search.focus();
-    else search.value = '';
+    if (!element.matches(':popover-open')) return void (search.value = '');
+    search.focus();
+    filled ??= later(import('./picker.js').then((it) => it.fillList(element, search)));
+    void filled.then((show) => show?.());
   });
   element.addEventListener('keydown', (event) => {
     const all = [...element.querySelectorAll('button.markets-pick')];
@@ -194,7 +104,7 @@ function marketList() {
     if (event.key === 'Enter' && event.target === search) {
       // Else the key would also press the button that gets the focus, and open the list again.
       event.preventDefault();
-      /** @type {HTMLElement | undefined} */ (all[0])?.click();
+      void filled?.then(() => /** @type {HTMLElement | null} */ (element.querySelector('.markets-pick'))?.click());
     }
     if (next === undefined) return;
     event.preventDefault();

@@ -1,7 +1,7 @@
-// tape: the latest trades of the market, and a market's price.
+// tape: the latest trades of the market, and a market's price and its change.
 // Not here: trades of one's own (views/orders).
 
-import { text } from '../core/decimal.js';
+import { over, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { clock } from '../core/time.js';
 import { store } from '../market/state.js';
@@ -41,6 +41,19 @@ export function sayPrice(element, market) {
   say(element, shown || '–');
   element.title = isQuoted ? t('book.quoted') : '';
   return shown;
+}
+
+/**
+ * The change of a day as people read it.
+ * @param {import('../market/state.js').Ticker | undefined} ticker
+ */
+export function change(ticker) {
+  if (!ticker || ticker.open === 0n) return { text: '–', sign: 0 };
+  const part = over(ticker.last - ticker.open, ticker.open) * 100n;
+  const rounded = (part < 0n ? -part : part) + 500_000n;
+  const digits = text(rounded, 2);
+  const sign = rounded < 1_000_000n ? 0 : part < 0n ? -1 : 1;
+  return { text: `${sign < 0 ? '−' : sign > 0 ? '+' : ''}${digits} %`, sign };
 }
 
 /** Whether the market has never seen a trade. */
