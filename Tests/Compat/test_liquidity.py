@@ -5,13 +5,16 @@ Not here: the guide's commands (Tests/Web/test_go_live.py).
 """
 
 import contextlib
+import http.server
 import itertools
 import json
 import os
 import re
 import signal
 import subprocess
+import threading
 import time
+import urllib.request
 from decimal import Decimal
 
 import pytest
@@ -217,6 +220,36 @@ def test_customers_trade_after_a_rise_of_a_fifth_with_its_volatility_halt(maker)
         lambda: buyer.order(SYMBOL, "BUY", "MARKET", quantity="0.01")["status"] == "FILLED", "no order fills", 10)
 
 
+def test_a_rate_limit_at_the_source_is_respected_and_its_secrets_are_not_logged(idle):
+    asked, is_limited = [], threading.Event()
+
+    class Relay(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(time.monotonic())
+            if is_limited.is_set():
+                is_limited.clear()
+                del asked[:-1]
+                self.wfile.write(b"HTTP/1.0 429 Too Many Requests\r\nRetry-After: 20\r\n\r\n")
+                return
+            with urllib.request.urlopen(idle.outside.url + self.path.replace("token=sesame&", "")) as response:
+                self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + response.read())
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay) as relay:
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        url = f"http://bot:sesame@127.0.0.1:{relay.server_port}"
+        idle.start(idle.strategy.replace(idle.outside.url, url).replace("?symbol=", "?token=sesame&symbol="))
+        try:
+            idle.follows(2600, seconds=120)
+            is_limited.set()
+            idle.withdraws()
+            idle.follows(2610)
+        finally:
+            idle.stop()
+            relay.shutdown()
+    assert asked[1] - asked[0] >= 20
+    assert "HTTP 429" in idle.log() and "sesame" not in idle.log()
+
+
 def refusal(idle, **changes):
     placed = len(idle.account.orders(SYMBOL))
     idle.start(**changes)
@@ -241,7 +274,10 @@ def test_a_key_that_can_move_funds_is_rejected(idle, permissions):
     ("bid_spread: 0,5", "no valid value for bid_spread: '0,5'"), ("order_amount:", "no valid value for order_amount"),
     ("market: ETHUSDT", "write it as in ETH-USDT"), ("market: SOL-USDT", "Invalid symbol"),
     ("price_source: current_market", "'price_source: custom_api'"),
-    ("order_level: 2", "unknown setting 'order_level'")])
+    ("order_level: 2", "unknown setting 'order_level'"), ("order_levels: 0", "at least 1"),
+    ("ask_spread: 0.1", "above minimum_spread"), ("price_source_custom_api: 127.0.0.1/price", "http://"),
+    ("price_ceiling: 2000\nprice_floor: 3000", "below price_floor"),
+    ("order_amount: 1\norder_amount: 10", 'duplicate key "order_amount"')])
 def test_a_wrong_setting_is_named(idle, line, problem):
-    others = re.sub(rf"(?m)^{line.split(':')[0]}:.*\n", "", idle.strategy)
+    others = re.sub(rf"(?m)^({'|'.join(re.findall(r'(?m)^[a-z_]+', line))}):.*\n", "", idle.strategy)
     assert problem in refusal(idle, strategy=f"{others}{line}\n")

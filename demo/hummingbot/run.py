@@ -12,13 +12,12 @@ import logging
 import os
 import signal
 import sys
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
 import aiohttp
-import yaml
 from hummingbot.client.config.client_config_map import ClientConfigMap
 from hummingbot.client.config.config_helpers import ClientConfigAdapter, load_strategy_config_map_from_file
 from hummingbot.client.hummingbot_application import HummingbotApplication
@@ -27,12 +26,14 @@ from hummingbot.core.gateway.gateway_http_client import GatewayHttpClient
 from hummingbot.core.network_iterator import NetworkStatus
 from hummingbot.core.rate_oracle.rate_oracle import RateOracle
 from hummingbot.strategy import api_asset_price_delegate
+from ruamel.yaml import YAML, YAMLError
 from watchdog import Account, Problem, Source, Watchdog, log
 
 FIXED = {"template_version": 24, "strategy": "pure_market_making", "exchange": "binance", "price_source": "custom_api"}
 REQUIRED = ("market", "order_amount", "bid_spread", "ask_spread", "order_refresh_time", "price_source_custom_api")
 # The errors of a wrong key, secret or symbol, which waiting cannot fix.
 PERMANENT = (-1022, -1100, -1121, -2014, -2015)
+SCHEMES = ("http://", "https://")
 
 
 def fail(problem: str) -> NoReturn:
@@ -51,12 +52,25 @@ def read_key(path: Path) -> dict[str, str]:
         fail(f"{path} has no apiKey and secretKey; it must hold the output of 'exctl account create -o json'")
 
 
+def checks(settings: dict[str, Any]) -> Iterator[tuple[str, bool, str]]:
+    """Yields a setting's name, whether the bot can quote with its value, and the remedy."""
+    market, ceiling, least = settings["market"], settings["price_ceiling"], settings["minimum_spread"]
+    yield "market", market.count("-") == 1 and market == market.upper(), "write it as in ETH-USDT"
+    source = "price_source_custom_api"
+    yield source, settings[source].startswith(SCHEMES), "it must start with http:// or https://"
+    yield "order_amount", settings["order_amount"] > 0, "it must be above 0"
+    yield "order_levels", settings["order_levels"] >= 1, "it must be at least 1"
+    for name in ("bid_spread", "ask_spread"):
+        yield name, settings[name] > max(least, 0), f"it must be above 0 and above minimum_spread, which is {least}"
+    yield "price_ceiling", ceiling == -1 or ceiling >= settings["price_floor"], "it must not be below price_floor"
+
+
 async def read_strategy(path: Path) -> dict[str, Any]:
     """Loads the file into Hummingbot, which would ignore an unknown or invalid setting, and returns the values."""
     try:
-        given = dict(yaml.safe_load(path.read_text(encoding="utf-8")))
-    except (OSError, ValueError, TypeError, yaml.YAMLError) as error:
-        fail(f"cannot read the strategy {path}, which must be YAML in UTF-8: {error}")
+        given = dict(YAML(typ="safe").load(path.read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError, YAMLError) as error:
+        fail(f"cannot read the strategy {path}, which must be YAML in UTF-8: {' '.join(str(error).split())}")
     for name, value in FIXED.items():
         if given.pop(name, None) != value:
             fail(f"{path} must have the line '{name}: {value}'")
@@ -66,8 +80,9 @@ async def read_strategy(path: Path) -> dict[str, Any]:
             fail(f"{path} has the unknown setting '{name}'; remove it")
         if loaded[name] is None:
             fail(f"{path} has no valid value for {name}: {given.get(name)!r}")
-    if loaded["market"].count("-") != 1 or loaded["market"] != loaded["market"].upper():
-        fail(f"{path} has the market '{loaded['market']}'; write it as in ETH-USDT")
+    for name, is_valid, expected in checks(loaded):
+        if not is_valid:
+            fail(f"{path} has '{name}: {loaded[name]}'; {expected}")
     return loaded
 
 
@@ -97,11 +112,11 @@ async def patiently(step: Callable[[], Awaitable[Any]]) -> Any:
                 fail(f"{problem}; check the key and the market's name")
             if str(problem) != logged:
                 log.warning("waiting: %s", logged := str(problem))
-        await asyncio.sleep(1)
+            await asyncio.sleep(problem.pause or 1)
 
 
 async def quote(url: str, key: dict[str, str], path: Path) -> None:
-    """Runs the bot until the watchdog stops it."""
+    """Runs the bot until the watchdog stops it, and waits until it may start again."""
     core = create_bot(url)
     settings = await read_strategy(path)
     keys = {"binance_api_key": key["apiKey"], "binance_api_secret": key["secretKey"]}
@@ -110,7 +125,7 @@ async def quote(url: str, key: dict[str, str], path: Path) -> None:
         account = Account(session, url, key, settings["market"].replace("-", ""))
         rights = await patiently(lambda: account.call("GET", "/sapi/v1/account/apiRestrictions"))
         if rights["enableWithdrawals"] or rights["enableInternalTransfer"] or not rights["enableSpotAndMarginTrading"]:
-            fail("the key must have only the permission 'trade'; create one with 'exctl key create'")
+            fail("the key must have only the permission 'trade'; run 'exctl key create ACCOUNT --permission trade'")
         watchdog = Watchdog(Source(session, settings["price_source_custom_api"]), account, settings["max_order_age"])
         # Hummingbot's own feed reads only a bare number, and never notices that it is old.
         api_asset_price_delegate.CustomAPIDataFeed = lambda **_: SimpleNamespace(
@@ -118,15 +133,17 @@ async def quote(url: str, key: dict[str, str], path: Path) -> None:
         await patiently(account.cancel_all)
         await patiently(watchdog.check)
         try:
-            if not await core.start_strategy(FIXED["strategy"]) or not core.strategy:
+            # Hummingbot reports success even if it could not set up the strategy.
+            if not await core.start_strategy(FIXED["strategy"]) or not (core.strategy and core.strategy.market_info):
                 fail(f"Hummingbot could not start with {path}; see its messages above")
             log.info("quoting %s around %s", account.symbol, watchdog.latest)
-            await watchdog.run()
+            pause = await watchdog.run()
         finally:
             await core.stop_strategy()
             # The countdown stays on, and cancels any order that this request misses.
             with contextlib.suppress(Problem):
                 await account.cancel_all()
+    await asyncio.sleep(pause)
 
 
 async def run(arguments: argparse.Namespace) -> None:
@@ -148,7 +165,7 @@ def main() -> None:
     parser.add_argument("--url", required=True, help="the exchange's API, such as https://castle.example")
     parser.add_argument("--key-file", type=Path, required=True, help="a JSON file with apiKey and secretKey")
     arguments = parser.parse_args()
-    if not arguments.url.startswith(("http://", "https://")):
+    if not arguments.url.startswith(SCHEMES):
         fail(f"--url must start with http:// or https://, got '{arguments.url}'")
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s", force=True)
     asyncio.run(run(arguments))

@@ -10,6 +10,7 @@ import hmac
 import json
 import logging
 import math
+import re
 import time
 import urllib.parse
 from decimal import Decimal
@@ -24,6 +25,7 @@ UNCHANGED_MAX = 30
 IDLE_MAX = 90
 TIMEOUT = aiohttp.ClientTimeout(total=2)
 SPREAD_MAX = Decimal("0.02")
+PAUSE_MAX = 3600
 RESPONSE_BYTES_MAX = 1 << 20
 UNKNOWN_ORDER, OTHER_STATUS = -2011, -1220
 
@@ -31,23 +33,30 @@ log = logging.getLogger("watchdog")
 
 
 class Problem(Exception):
-    """A reason not to quote now. `code` is the error code of an exchange, if it sent one."""
+    """A reason not to quote now, with an exchange's error code, and the seconds that its rate limit asks to wait."""
 
-    def __init__(self, text: str, code: object = None) -> None:
+    def __init__(self, text: str, code: object = None, pause: int = 0) -> None:
         super().__init__(text)
-        self.code = code
+        self.code, self.pause = code, pause
 
 
 async def fetch(session: aiohttp.ClientSession, method: str, url: str, headers: dict[str, str]) -> Any:
     """Returns the JSON of a successful response."""
-    name, body = url.partition("?")[0], b""
+    # The log must not show a password or a token that the URL contains.
+    name, body = re.sub(r"(?<=//)[^/]*@", "", url.partition("?")[0]), b""
     try:
         async with session.request(method, url, headers=headers, timeout=TIMEOUT, allow_redirects=False) as response:
             while len(body) <= RESPONSE_BYTES_MAX and (part := await response.content.readany()):
                 body += part
+        if response.status in (418, 429):
+            wait = response.headers.get("Retry-After", "")
+            pause = min(int(wait), PAUSE_MAX) if re.fullmatch(r"[0-9]{1,9}", wait) else 60
+            raise Problem(f"{name} returned HTTP {response.status}, its rate limit; waiting {pause} s", pause=pause)
         parsed = json.loads(body, parse_float=Decimal)
     except (aiohttp.ClientError, TimeoutError) as error:
-        raise Problem(f"{name} did not respond: {str(error) or 'timeout'}") from error
+        # The text of the other errors repeats the URL.
+        cause = error if isinstance(error, aiohttp.ClientOSError) else type(error).__name__
+        raise Problem(f"{name} did not respond: {cause}") from error
     except (ValueError, RecursionError) as error:
         raise Problem(f"{name} returned {body[:200]!r} instead of JSON") from error
     if response.status != 200:
@@ -146,12 +155,16 @@ class Watchdog:
             "POST", "/castle/v1/countdownCancelAll", symbol=account.symbol, countdownTime=COUNTDOWN * 1000)
         self.passed = start
 
-    async def run(self) -> None:
-        """Returns when the checks have failed for too long."""
+    async def run(self) -> int:
+        """Returns when the checks have failed for too long, with the seconds to wait before the next request."""
         self.quoted = time.monotonic()
         while time.monotonic() - self.passed <= GRACE:
             try:
                 await self.check()
             except Problem as problem:
                 log.warning("%s", problem)
+                # Further requests would turn the rate limit into a ban.
+                if problem.pause:
+                    return problem.pause
             await asyncio.sleep(1)
+        return 0
