@@ -1,7 +1,11 @@
 """A market that has quotes but no trade has a price on the site, and Convert starts with such a market."""
 
+import re
+
 from desk import Desk, review
+from money import Owner, open_money
 from playwright.sync_api import expect
+from test_money import log_in
 
 
 def test_a_new_market_is_priced_by_its_quotes_until_it_trades(context, venue):
@@ -49,6 +53,30 @@ def test_a_new_market_is_priced_by_its_quotes_until_it_trades(context, venue):
     for place in (".market-price", ".ladder-last"):
         expect(page.locator(place)).to_have_text("121.00")
     assert not desk.complaints, desk.complaints
+
+
+def test_the_value_of_an_untraded_asset_is_not_shown_as_todays_gain(context, venue):
+    venue.change("assets", {"name": "DOT", "scale": 8})
+    venue.change("symbols", {"name": "DOTUSDT", "base": "DOT", "quote": "USDT", "tickSize": "0.01", "stepSize": "1"})
+    maker = venue.cluster.customer("dot-quoter", DOT=100, USDT=100_000)
+    for side, price in (("BUY", "99"), ("SELL", "101")):
+        maker.order("DOTUSDT", side, quantity="5", price=price)
+    open_money(venue.cluster)
+    owner = Owner(venue.cluster, "ada", venue.clock, DOT=3, USDT=1000)
+
+    def backdate(route):
+        """Moves the deposits before midnight."""
+        response = route.fetch()
+        route.fulfill(response=response, body=re.sub(r"\d{4}-\d\d-\d\dT", "2020-01-01T", response.text()))
+
+    page = Desk(context.new_page(), venue.url).open().page
+    page.route("**/castle/v1/statement?*", backdate)
+    log_in(page, owner)
+    with page.expect_response("**/ticker/bookTicker"):
+        page.get_by_role("link", name="Markets", exact=True).first.click()
+    page.get_by_role("link", name="Wallet", exact=True).first.click()
+    expect(page.get_by_role("row").filter(has_text="DOT").first).to_contain_text("300.00")
+    expect(page.locator(".wallet-today")).to_contain_text("+0.00 USDT")
 
 
 def test_convert_starts_with_a_pair_that_has_quotes_and_keeps_the_customers_choice(context, venue):

@@ -4,6 +4,7 @@
 import { joinedPages, parsed } from '../core/csv.js';
 import { times, units } from '../core/decimal.js';
 import { now, read } from '../net/cluster.js';
+import { valuePrice } from './quotes.js';
 import { store } from './state.js';
 import { fetchTickers } from './venue.js';
 import { quote } from './worth.js';
@@ -57,13 +58,13 @@ export async function lately() {
     lines(ends[0] - DAY, now()),
     ...names.map(({ symbol }) => read(`/api/v3/klines?symbol=${symbol}&interval=1d&limit=31`)),
   ]);
-  /** By market the price at the end of each day; a market that is younger has its first one. */
+  /** By market the price at the end of each day. A younger market has its first price, an untraded one its quote. */
   const closes = new Map(
     names.map(({ symbol }, i) => {
       const candles = /** @type {any[]} */ (charts[i].body);
       /** @param {number} end */
       const close = (end) => candles.filter(([start]) => start < end).pop()?.[4] ?? candles[0]?.[1];
-      return [symbol, ends.map((end) => units(close(end) ?? '0'))];
+      return [symbol, ends.map((end) => (candles.length ? units(close(end)) : valuePrice(symbol)))];
     }),
   );
   /** @param {string} asset @param {number} day */

@@ -78,7 +78,8 @@ let isOffering = false;
 
 /**
  * Waits for a module that is fetched on demand. If it fails although a node responds, the files have changed.
- * @param {Promise<unknown>} opening @param {string} [hash] the address to open after a reload
+ * @template T
+ * @param {Promise<T>} opening @param {string} [hash] the address to open after a reload
  */
 export const later = (opening, hash = location.hash) =>
   opening.catch(async () => {
