@@ -41,7 +41,7 @@ extension Endpoint {
     case .newOTO, .newOPO: .list(.working, .pending)
     case .newOTOCO, .newOPOCO: .list(.working, .pendingAbove, .pendingBelow)
     case .legacyOCO: .list(.legacyLimit, .legacyStop)
-    // A closed order never reopens, and its client id cannot be reused.
+    // A closed order never reopens, and its client id passes only to its replacement.
     case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .always
     // Every order in a batch has a client id.
     case .batchOrders: .always
