@@ -142,7 +142,8 @@ import Testing
   }
 
   private func summary(_ privilege: Privilege) -> String {
-    Self.summaries[privilege] ?? "\(privilege)"
+    #expect(Self.summaries[privilege] != nil, "add a summary of \(privilege) for the manual")
+    return Self.summaries[privilege] ?? ""
   }
 
   /// Returns the table row of a privilege, or `nil` if no admin route uses it.
@@ -170,6 +171,7 @@ import Testing
     .viewAudit: "Read the audit log",
     .viewEvents: "Read [events](../operating/events.md)",
     .viewReports: "Read reports, statements and wallet balances",
+    .viewJournal: "Read the [accounting journal](../operating/accounting.md#the-journal)",
     .checkIdentity: "Read a customer's state, approve a pending sign-up or lock a customer",
     .openProfile: "View a customer's profile (audited; at most 200 views a day)",
     .endOwnSessions: "End your own sessions",
