@@ -66,6 +66,8 @@ class Maker:
         (folder / "sitecustomize.py").write_text(SPY)
 
     def start(self, strategy=None, key="key.json"):
+        # The orders of a killed bot stay for a while, and would pass for those of this one.
+        self.account.send("POST", "/castle/v1/batchOrders", {"symbol": SYMBOL, "cancelAll": "true"})
         (self.folder / "eth.yml").write_text(strategy or self.strategy)
         with (self.folder / "log").open("w") as log:
             self.process = subprocess.Popen(

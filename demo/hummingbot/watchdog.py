@@ -89,7 +89,8 @@ class Source:
             self.changed = time.monotonic()
         self.ticker = quotes
         if time.monotonic() - self.changed > UNCHANGED_MAX:
-            raise Problem(f"the source's bid {bid} and ask {ask} do not change")
+            period = "yet" if self.changed == -math.inf else f"for {UNCHANGED_MAX} seconds"
+            raise Problem(f"the source's bid {bid} and ask {ask} have not changed {period}")
         return (bid + ask) / 2
 
 
