@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# environment.sh NAME: prints the path of a Python that has the packages of NAME/requirements.txt, and installs them first
-# if necessary. A source tree keeps them in .build/python, and an installed Castle in the user's cache.
+# environment.sh NAME: prints the path of a Python that has the packages of NAME/requirements.txt, and installs them
+# first if necessary. A source tree keeps them in .build/python, and an installed Castle in the user's cache.
 set -euo pipefail
 here=$(dirname "$(realpath -- "${BASH_SOURCE[0]}")")
 if [[ -f $here/../Package.swift ]]; then
