@@ -1,6 +1,7 @@
 """exbench's own checks: a replay that is equal passes, a broken one fails; load and failover prove what they print."""
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -9,7 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from castle import BUILD, ROOT, SCENARIO_SECONDS, Cluster
+from castle import BUILD, ROOT, SCENARIO_SECONDS, Cluster, free_ports
 from test_exctl import exctl
 
 sys.path.insert(0, str(ROOT / "scripts"))
@@ -29,6 +30,25 @@ def exbench(*arguments):
     if done.returncode == 0:
         shutil.rmtree(data)
     return done.returncode, done.stdout, done.stderr
+
+
+def test_the_market_maker_needs_no_privileges_and_names_a_failure():
+    unprivileged = ["setpriv", "--bounding-set=-all"] if os.geteuid() == 0 else []
+    with Cluster(nodes=1) as cluster:
+        maker = cluster.customer("maker", BTC=1000, USDT=10_000_000)
+
+        def make_market(port, secret):
+            return subprocess.run([
+                *unprivileged, BUILD / "exbench", "make-market", "--urls", f"http://127.0.0.1:{port}", "--turns", "1",
+                "--symbols", "BTCUSDT", "--api-key", maker.key, "--secret-key", secret],
+                capture_output=True, text=True, timeout=60)
+
+        done = make_market(cluster.client_ports[0], maker.secret)
+        assert (done.returncode, done.stderr) == (0, "")
+        assert {one["side"] for one in maker.get("/api/v3/openOrders", symbol="BTCUSDT")} == {"BUY", "SELL"}
+        for port, problem in ((cluster.client_ports[0], "-1022"), (free_ports(1)[0], "connection closed")):
+            done = make_market(port, "wrong")
+            assert done.returncode == 1 and problem in done.stderr
 
 
 def test_a_generated_recording_replays_without_a_difference():

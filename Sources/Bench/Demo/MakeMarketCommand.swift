@@ -58,10 +58,15 @@ struct MakeMarketCommand: ParsableCommand {
     let clients = addresses.map { Client($0, on: group.any(), width: 4) }
     var makers = symbols.split(separator: ",").map { MarketMaker(symbol: String($0), depth: depth) }
     var turn = 0
+    var wasFailing = false
     while turns == 0 || turn < turns {
       for i in makers.indices { makers[i].step(signer, clients) }
+      let problem = makers.lazy.compactMap(\.problem).first
+      if let problem, !wasFailing { printStatus(problem) }
+      wasFailing = problem != nil
       turn += 1
       usleep(UInt32(turnMs) * 1000)
     }
+    if wasFailing { throw ExitCode.failure }
   }
 }

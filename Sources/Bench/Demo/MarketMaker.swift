@@ -46,6 +46,7 @@ struct MarketMaker {
   /// The quotes per side, best first. The last one (the wall) is too large for a demo customer to
   /// fill.
   private var quotes: [Side: [Quote]]?
+  private var lastFailure = "unexpected response"
 
   init(symbol: String, depth: Int) {
     self.symbol = symbol
@@ -57,6 +58,9 @@ struct MarketMaker {
 
   /// The approximate spacing of quotes in ticks (40 cents for Bitcoin).
   private var pace: Int64 { max(2, middle / 150_000) }
+
+  /// The reason why the last step did not finish, or `nil` if it did.
+  var problem: String? { quotes == nil ? "cannot quote \(symbol): \(lastFailure)" : nil }
 
   /// Moves the price slightly, trades the quotes that it reaches and refills both sides.
   mutating func step(_ signer: Signer, _ clients: [Client]) {
@@ -223,7 +227,15 @@ struct MarketMaker {
   /// the next node if this one fails or rate-limits the client.
   private mutating func send(_ clients: [Client], _ requests: [[UInt8]]) -> [JSONValue]? {
     var responses: [JSONValue] = []
-    for response in clients[preferred].exchange(requests, timeout: .seconds(5)) {
+    let client = clients[preferred]
+    for response in client.exchange(requests, timeout: .seconds(5)) {
+      switch response {
+      case .failure(let failure): lastFailure = "\(client.address): \(failure)"
+      case .success(let response) where response.status != 200:
+        lastFailure =
+          "\(client.address): \(String(decoding: response.body.prefix(200), as: UTF8.self))"
+      case .success: break
+      }
       guard case .success(let response) = response, response.status < 500,
         ![418, 429].contains(response.status),
         let body = try? JSONValue.parse(response.body)

@@ -23,7 +23,7 @@ func dial(
   initializer: @escaping @Sendable (any Channel) throws -> Void
 ) -> EventLoopFuture<any Channel> {
   ClientBootstrap(group: loop)
-    .channelOption(ChannelOptions.socketOption(.tcp_nodelay), value: 1)
+    .channelOption(.tcpOption(.tcp_nodelay), value: 1)
     .connectTimeout(.seconds(2))
     .channelInitializer { channel in
       channel.eventLoop.makeCompletedFuture {
