@@ -65,14 +65,14 @@ class Maker:
         self.strategy = (TOOLS / "strategy.yml").read_text().replace("https://api.binance.com", outside.url)
         (folder / "sitecustomize.py").write_text(SPY)
 
-    def start(self, strategy=None, key="key.json"):
+    def start(self, strategy=None, key="key.json", options=()):
         # The orders of a killed bot stay for a while, and would pass for those of this one.
         self.account.send("POST", "/castle/v1/batchOrders", {"symbol": SYMBOL, "cancelAll": "true"})
         (self.folder / "eth.yml").write_text(strategy or self.strategy)
         with (self.folder / "log").open("w") as log:
             self.process = subprocess.Popen(
-                [PYTHON, "-B", TOOLS / "run.py", "eth.yml", "--url", self.url, "--key-file", key], cwd=self.folder,
-                env={**os.environ, "PYTHONPATH": str(self.folder)}, stdout=log, stderr=log)
+                [PYTHON, "-B", TOOLS / "run.py", "eth.yml", "--url", self.url, "--key-file", key, *options],
+                cwd=self.folder, env={**os.environ, "PYTHONPATH": str(self.folder)}, stdout=log, stderr=log)
 
     def stop(self):
         self.process.kill()
@@ -191,6 +191,7 @@ def test_the_quotes_disappear_while_the_source_is(maker, fault):
         case "one-sided":
             outside.trader.order(SYMBOL, "SELL", quantity="3", price="2599", timeInForce="IOC")
     maker.withdraws(45 if fault == "unchanged" else 15)
+    assert "clock tick" not in maker.log()
     other.processes[0].send_signal(signal.SIGCONT)
     if fault == "killed":
         other.serve(0)
@@ -259,6 +260,7 @@ def refusal(idle, **changes):
         assert idle.process.wait(90) == 64 and len(idle.account.orders(SYMBOL)) == placed
     finally:
         idle.stop()
+    assert "Traceback" not in idle.log()
     return idle.log().splitlines()[-1]
 
 
@@ -273,8 +275,9 @@ def test_a_key_that_can_move_funds_is_rejected(idle, permissions):
 
 
 @pytest.mark.parametrize(("line", "problem"), [
-    ("bid_spread: 0,5", "no valid value for bid_spread: '0,5'"), ("order_amount:", "no valid value for order_amount"),
-    ("market: ETHUSDT", "write it as in ETH-USDT"), ("market: SOL-USDT", "Invalid symbol"),
+    ("bid_spread: 0,5", "no valid value for bid_spread: '0,5'"), ("order_amount:", "no value for order_amount"),
+    ("market: ETHUSDT", "write it as in ETH-USDT"), ("market: SOL-USDT", "price of ETHUSDT, not of SOLUSDT"),
+    ("order_amount: 0.001", "the smallest order on ETHUSDT is about 0.001"),
     ("price_source: current_market", "'price_source: custom_api'"),
     ("order_level: 2", "unknown setting 'order_level'"), ("order_levels: 0", "at least 1"),
     ("ask_spread: 0.1", "above minimum_spread"), ("price_source_custom_api: 127.0.0.1/price", "http://"),
@@ -283,3 +286,8 @@ def test_a_key_that_can_move_funds_is_rejected(idle, permissions):
 def test_a_wrong_setting_is_named(idle, line, problem):
     others = re.sub(rf"(?m)^({'|'.join(re.findall(r'(?m)^[a-z_]+', line))}):.*\n", "", idle.strategy)
     assert problem in refusal(idle, strategy=f"{others}{line}\n")
+
+
+def test_a_source_for_another_market_needs_its_name(idle):
+    idle.outside.price, strategy = 2600, idle.strategy.replace("market: ETH-", "market: SOL-")
+    assert "Invalid symbol" in refusal(idle, strategy=strategy, options=["--source-symbol", "eth/usdt"])

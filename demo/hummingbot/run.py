@@ -10,9 +10,11 @@ import contextlib
 import json
 import logging
 import os
+import re
 import signal
 import sys
 from collections.abc import Awaitable, Callable, Iterator
+from decimal import Decimal
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NoReturn
@@ -27,7 +29,7 @@ from hummingbot.core.network_iterator import NetworkStatus
 from hummingbot.core.rate_oracle.rate_oracle import RateOracle
 from hummingbot.strategy import api_asset_price_delegate
 from ruamel.yaml import YAML, YAMLError
-from watchdog import Account, Problem, Source, Watchdog, log
+from watchdog import Account, Problem, Source, Watchdog, fetch, log
 
 FIXED = {"template_version": 24, "strategy": "pure_market_making", "exchange": "binance", "price_source": "custom_api"}
 REQUIRED = ("market", "order_amount", "bid_spread", "ask_spread", "order_refresh_time", "price_source_custom_api")
@@ -75,11 +77,13 @@ async def read_strategy(path: Path) -> dict[str, Any]:
         if given.pop(name, None) != value:
             fail(f"{path} must have the line '{name}: {value}'")
     loaded = {name: one.value for name, one in (await load_strategy_config_map_from_file(path)).items()}
-    for name in (*REQUIRED, *(name for name in given if given[name] is not None)):
+    for name in (*(name for name in given if given[name] is not None), *REQUIRED):
         if name not in loaded:
-            fail(f"{path} has the unknown setting '{name}'; remove it")
+            fail(f"{path} has the unknown setting '{name}'; correct or remove it")
+        if given.get(name) is None:
+            fail(f"{path} has no value for {name}; add one")
         if loaded[name] is None:
-            fail(f"{path} has no valid value for {name}: {given.get(name)!r}")
+            fail(f"{path} has no valid value for {name}: {given[name]!r}")
     for name, is_valid, expected in checks(loaded):
         if not is_valid:
             fail(f"{path} has '{name}: {loaded[name]}'; {expected}")
@@ -109,14 +113,30 @@ async def patiently(step: Callable[[], Awaitable[Any]]) -> Any:
             return await step()
         except Problem as problem:
             if problem.code in PERMANENT:
-                fail(f"{problem}; check the key and the market's name")
+                fail(f"{problem}; check the key, and the strategy's market and price_source_custom_api")
             if str(problem) != logged:
                 log.warning("waiting: %s", logged := str(problem))
             await asyncio.sleep(problem.pause or 1)
 
 
-async def quote(url: str, key: dict[str, str], path: Path) -> None:
+async def check_fit(source: Source, symbol: str | None, account: Account, amount: Decimal) -> None:
+    """Exits if the source prices another market than `symbol` or the account's, or if no order would be accepted."""
+    price = await patiently(source.price)
+    named, expected = (re.sub(r"[\W_]", "", str(one)).upper() for one in (source.symbol, symbol or account.symbol))
+    if source.symbol is not None and named != expected:
+        fail(f"the source has the price of {named}, not of {expected}; correct price_source_custom_api, "
+             f"or pass --source-symbol {named}")
+    url = f"{account.url}/api/v3/exchangeInfo?symbol={account.symbol}"
+    market, = (await patiently(lambda: fetch(account.session, "GET", url, {})))["symbols"]
+    filters = {one["filterType"]: one for one in market["filters"]}
+    least = max(Decimal(filters["NOTIONAL"]["minNotional"]) / price, Decimal(filters["LOT_SIZE"]["minQty"]))
+    if amount < least:
+        fail(f"order_amount is {amount}, but the smallest order on {account.symbol} is about {least:.3g}; raise it")
+
+
+async def quote(arguments: argparse.Namespace) -> None:
     """Runs the bot until the watchdog stops it, and waits until it may start again."""
+    url, key, path = arguments.url.rstrip("/"), read_key(arguments.key_file), arguments.strategy
     core = create_bot(url)
     settings = await read_strategy(path)
     keys = {"binance_api_key": key["apiKey"], "binance_api_secret": key["secretKey"]}
@@ -126,7 +146,9 @@ async def quote(url: str, key: dict[str, str], path: Path) -> None:
         rights = await patiently(lambda: account.call("GET", "/sapi/v1/account/apiRestrictions"))
         if rights["enableWithdrawals"] or rights["enableInternalTransfer"] or not rights["enableSpotAndMarginTrading"]:
             fail("the key must have only the permission 'trade'; run 'exctl key create ACCOUNT --permission trade'")
-        watchdog = Watchdog(Source(session, settings["price_source_custom_api"]), account, settings["max_order_age"])
+        source = Source(session, settings["price_source_custom_api"])
+        await check_fit(source, arguments.source_symbol, account, settings["order_amount"])
+        watchdog = Watchdog(source, account, settings["max_order_age"])
         # Hummingbot's own feed reads only a bare number, and never notices that it is old.
         api_asset_price_delegate.CustomAPIDataFeed = lambda **_: SimpleNamespace(
             start=lambda: None, get_price=watchdog.price, network_status=NetworkStatus.CONNECTED)
@@ -147,7 +169,7 @@ async def quote(url: str, key: dict[str, str], path: Path) -> None:
 
 
 async def run(arguments: argparse.Namespace) -> None:
-    quoting = asyncio.create_task(quote(arguments.url.rstrip("/"), read_key(arguments.key_file), arguments.strategy))
+    quoting = asyncio.create_task(quote(arguments))
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, quoting.cancel)
     try:
@@ -159,15 +181,23 @@ async def run(arguments: argparse.Namespace) -> None:
     os.execv(sys.executable, sys.orig_argv)
 
 
+def is_news(record: logging.LogRecord) -> bool:
+    """Drops Hummingbot's tracebacks for problems that this program reports, and its warning about our connector."""
+    error = record.exc_info[1] if record.exc_info else None
+    return not isinstance(error, Problem) and record.funcName not in ("parse_cvar_value", "create_connector")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("strategy", type=Path, help="your copy of strategy.yml")
     parser.add_argument("--url", required=True, help="the exchange's API, such as https://castle.example")
     parser.add_argument("--key-file", type=Path, required=True, help="a JSON file with apiKey and secretKey")
+    parser.add_argument("--source-symbol", help="the source's market, if it has another name, such as ETHUSDC")
     arguments = parser.parse_args()
     if not arguments.url.startswith(SCHEMES):
         fail(f"--url must start with http:// or https://, got '{arguments.url}'")
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s", force=True)
+    logging.root.handlers[0].addFilter(is_news)
     asyncio.run(run(arguments))
 
 

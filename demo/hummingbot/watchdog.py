@@ -70,6 +70,7 @@ class Source:
 
     def __init__(self, session: aiohttp.ClientSession, url: str) -> None:
         self.session, self.url = session, url
+        self.symbol: object = None
         self.ticker: object = None
         self.changed = -math.inf
 
@@ -83,6 +84,7 @@ class Source:
             is_usable = False
         if not is_usable:
             raise Problem(f"the source has no bidPrice and askPrice within {SPREAD_MAX:.0%}: {ticker!s:.200}")
+        self.symbol = ticker.get("symbol")
         # Other fields, such as a timestamp, can advance while the book is frozen.
         quotes = (bid, ask, ticker.get("bidQty"), ticker.get("askQty"))
         if self.ticker not in (None, quotes):
