@@ -57,6 +57,8 @@ Description: replicated spot exchange with a Binance-compatible API
  exctl administers a cluster, and exbench benchmarks it. "exctl demo" starts a
  complete exchange on the local machine. excustody connects a Bitcoin-family
  chain or Ethereum for deposits and withdrawals.
+ .
+ The manual starts at /usr/share/doc/castle/manual/README.md.
 END
 }
 
