@@ -54,7 +54,8 @@ try_library() {
   swift=$(realpath "$(dirname "$(realpath "$(command -v swiftc)")")/..")
   add git libssl-dev pkg-config g++ binutils-gold libcurl4 libxml2 libedit2 libncurses6 \
     libsqlite3-0 tzdata ca-certificates
-  git clone -q . "$root/castle"
+  # A local clone could borrow objects from outside the new system.
+  git clone -q --no-local . "$root/castle"
   git -C "$root/castle" checkout -q -B main
   install -D -t "$root/try" Tests/Packages/Match/Package.swift
   mkdir -p "$root/try/Sources/match"
