@@ -15,11 +15,12 @@ export SOURCE_DATE_EPOCH
 maintainer="${DEBFULLNAME:-$(git log -1 --format=%an)} <${DEBEMAIL:-$(git log -1 --format=%ae)}>"
 architecture=$(dpkg --print-architecture)
 
-# What Debian wants in /usr/share/doc, below $1.
+# What Debian wants in /usr/share, below $1.
 write_documents() {
   local folder=$1/usr/share/doc/castle
   install -d "$folder/examples"
   install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody,custody-ethereum,export,identity}.conf
+  install -D -m 644 deploy/deb/lintian-overrides "$1/usr/share/lintian/overrides/castle"
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
