@@ -100,14 +100,21 @@ def test_refusals_become_ccxts_exceptions(exchange):
 
 def test_a_rejected_edit_keeps_the_order(exchange):
     order = exchange.create_order("BTC/USDT", "limit", "buy", 0.01, 50000, {"clientOrderId": "edited"})
+    atomic, same = {"cancelReplaceMode": "ALL_OR_NOTHING"}, {"clientOrderId": "edited"}
     with pytest.raises(ccxt.InvalidOrder, match="Duplicate order sent"):
-        exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.01, 50001, {"clientOrderId": "edited"})
-    atomic = {"cancelReplaceMode": "ALL_OR_NOTHING"}
+        exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.01, 50001, same | atomic)
     with pytest.raises(ccxt.InsufficientFunds):
         exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 500, 50001, atomic)
     assert exchange.fetch_order(order["id"], "BTC/USDT")["status"] == "open"
     edited = exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.02, 50001, atomic)
     assert [o["id"] for o in exchange.cancel_all_orders("BTC/USDT")] == [edited["id"]]
+
+
+def test_an_edit_can_keep_the_client_order_id(exchange):
+    order = exchange.create_order("BTC/USDT", "limit", "buy", 0.01, 50000, {"clientOrderId": "kept"})
+    exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.01, 50001, {"clientOrderId": "kept"})
+    assert [(o["clientOrderId"], o["price"]) for o in exchange.fetch_open_orders("BTC/USDT")] == [("kept", 50001)]
+    exchange.cancel_all_orders("BTC/USDT")
 
 
 def orders_of(call):
