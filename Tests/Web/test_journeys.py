@@ -160,6 +160,8 @@ def test_a_customer_signs_up_in_german_adds_a_passkey_trades_and_withdraws(
 
 
 def test_a_german_customer_reads_the_cause_of_a_rejection(browser: Browser, venue: Venue) -> None:
+    # The previous customer has the same address, and may have used up its login attempts for this minute.
+    venue.clock.move(60)
     context = browser.new_context(locale="de-DE", viewport={"width": 1440, "height": 900})
     desk, name = Desk(context.new_page(), venue.url), "jan@example.com"
     page, dialog = desk.page, desk.page.get_by_role("dialog")
