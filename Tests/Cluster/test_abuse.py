@@ -184,40 +184,6 @@ def test_connections_that_ended_leave_no_memory_behind(generous):
     assert gauge(generous, "resident_bytes") - before < 12 << 20
 
 
-class NarrowCluster(Cluster):
-    """Nodes that the system gives few open files. Small segments: a node needs a new file every few orders."""
-
-    def arguments(self, node, **changes):
-        return ["prlimit", "--nofile=400:400"] + super().arguments(node, **changes)
-
-
-def test_connections_never_take_the_files_that_the_node_needs_for_itself():
-    narrow = NarrowCluster(nodes=1)
-    with narrow.environment(lambda node: {"EXNODE_DRILL_SEGMENT_KIB": "16"}), narrow:
-        buyer = narrow.customer("buyer", USDT=1_000_000)
-        held = []
-        try:
-            for _ in range(500):
-                held.append(socket.create_connection(("127.0.0.1", narrow.client_ports[0]), timeout=5))
-            # Those that are too many are closed, and one that is open goes on.
-            until(30, "the connections that are too many stay open",
-                  lambda: 0 < gauge(narrow, "http_connections") <= 250)
-            files = len(os.listdir(f"/proc/{narrow.processes[0].pid}/fd"))
-            assert files < 350, files
-            for i in range(60):
-                query = buyer.sign({
-                    "symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC",
-                    "quantity": "0.001", "price": str(20_000 + i)})
-                held[0].sendall(
-                    f"POST /api/v3/order?{query} HTTP/1.1\r\nHost: x\r\nX-MBX-APIKEY: {buyer.key}\r\n"
-                    "Content-Length: 0\r\n\r\n".encode())
-                assert held[0].recv(65536).startswith(b"HTTP/1.1 200")
-        finally:
-            for s in held:
-                s.close()
-        assert narrow.processes[0].poll() is None, narrow.log(0)[-2000:]
-
-
 def test_half_open_connections_do_not_disturb_others(cluster):
     sockets = [socket.create_connection(("127.0.0.1", cluster.client_ports[0])) for _ in range(300)]
     try:

@@ -65,6 +65,7 @@ struct HTTPServer {
       .serverChannelOption(.backlog, value: 1024)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelOption(.socketOption(reusePort), value: isShared ? 1 : 0)
+      .serverChannelInitializer { AcceptGate.add(to: $0, connections: connectionsMax) }
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelOption(.maxMessagesPerRead, value: 4)
       // Without TLS, a client may half-close the connection and still wait for its responses.
