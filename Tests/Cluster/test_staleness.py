@@ -30,6 +30,8 @@ def test_a_follower_whose_disk_hangs_is_unready_and_ends_its_sessions():
             assert patient.market("LIST_SUBSCRIPTIONS")["result"] == []
         assert cluster.told(node)["staleness"] > 10_000_000
         with Session(key, node) as late:
+            # The node checks its sessions once a second, and must leave this one until its Logon.
+            time.sleep(1.5)
             late.send_logon()
             assert [message[35] for message in late.rest()] == ["3", "5"]
         switches[node].unlink()

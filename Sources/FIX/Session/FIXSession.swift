@@ -177,6 +177,10 @@ public final class FIXSession {
     }
   }
 
+  public var isAwaitingLogon: Bool {
+    if case .awaitingLogon = state { true } else { false }
+  }
+
   var isClosed: Bool {
     if case .closed = state { true } else { false }
   }

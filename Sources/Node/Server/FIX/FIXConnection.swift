@@ -118,6 +118,8 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
       loop.fix.catchUp(self)
       session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
+      // A client that has not logged on gets the reason in the response to its Logon.
+      guard !session.isAwaitingLogon else { return }
       // Without a leader, this node can neither trade nor learn of revocations.
       guard shared.contact.leaderlessTime >= 10_000_000 || shared.contact.isLost else { return }
       session.end(reason: "This server lost contact with its cluster. Use another server.")
