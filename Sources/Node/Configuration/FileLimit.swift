@@ -30,6 +30,10 @@ enum FileLimit {
   /// because each segment file holds a descriptor, and a second one while a snapshot is created.
   static func clientShare(of limit: Int) -> Int { limit - min(max(reserved, limit / 8), limit / 2) }
 
+  /// Returns how many sockets of one port may be waiting for admission, or being rejected. They
+  /// come out of the reserve, in addition to the clients' `connections`.
+  static func unadmittedMax(connections: Int) -> Int { min(256, connections / 16) }
+
   /// The current limit; 0 if it cannot be read.
   static var current: UInt64 {
     var limit = rlimit()

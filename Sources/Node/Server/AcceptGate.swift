@@ -17,7 +17,9 @@ final class AcceptGate: ChannelDuplexHandler {
   private var isReadDeferred = false
 
   /// - Parameter connections: the file descriptors available for clients.
-  private init(connections: Int) { waitingMax = max(1, min(256, connections / 16)) }
+  private init(connections: Int) {
+    waitingMax = max(1, FileLimit.unadmittedMax(connections: connections))
+  }
 
   /// Adds a gate to a listening socket.
   static func add(to listener: any Channel, connections: Int) -> EventLoopFuture<Void> {

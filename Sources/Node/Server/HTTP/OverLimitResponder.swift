@@ -15,7 +15,7 @@ final class OverLimitResponder: Sendable {
   private let clients = Atomic<Int>(0)
 
   /// - Parameter connections: the port's limit. Rejected connections also use file descriptors.
-  init(connections: Int) { clientsMax = min(256, connections / 16) }
+  init(connections: Int) { clientsMax = FileLimit.unadmittedMax(connections: connections) }
 
   /// Responds to the channel's first bytes with 429.
   ///
