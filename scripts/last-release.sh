@@ -1,7 +1,7 @@
 # last-release.sh: builds the last release from git, once. Source it after common.sh and progress.sh.
 
 # The commit of the last release.
-release=b500a80
+release=c8ce7929
 
 # Sets CASTLE_RELEASE to the folder with its exnode and any further programs named, unless it is set already.
 need_last_release() {

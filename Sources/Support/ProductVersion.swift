@@ -4,5 +4,5 @@
 
 /// The version of Castle. Packages, manual pages and metrics all take it from here.
 public enum ProductVersion {
-  public static let current = "0.6.0"
+  public static let current = "0.7.0"
 }

@@ -229,8 +229,12 @@ public enum Behaviour {
   /// A cancel-replace that names its order by order id and stops on failure can keep the client order id.
   @inlinable public static var keptClientIDs: UInt32 { 23 }
 
-  /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 23 }
+  /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
+  /// replay stored logs.
+  @inlinable public static var minimum: UInt32 { 23 }
+
+  /// The newest version that this binary supports. All changes of one release share a version.
+  @inlinable public static var newest: UInt32 { 24 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

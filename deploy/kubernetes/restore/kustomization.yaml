@@ -4,4 +4,4 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [restore.yaml]
 images:
-  - {name: castle, newName: castle, newTag: 0.6.0}
+  - {name: castle, newName: castle, newTag: 0.7.0}
