@@ -1,5 +1,6 @@
 """Repeats the recorded requests of a release, and lists the differences between the old and the new responses."""
 
+import hashlib
 import itertools
 import json
 
@@ -10,6 +11,18 @@ MOVING = {"newestLevel", "serverTime", "updateTime"}
 # Releases up to 0.4 showed the largest 64-bit integer for a disabled maximum.
 CORRECTED = {
     "9223372036854.77580700": "2000000000000.00000000", "92233720368547758.07000000": "10000000000000.00000000"}
+# The data of release 0.6 records a long list as an object with these keys.
+DIGEST = {"keys", "count", "sha256"}
+
+
+def digest(rows, keys):
+    """Returns the length of a list, and a hash of these keys of its rows. A dot separates nested keys."""
+    def flat(row, prefix=""):
+        for key, value in row.items():
+            yield from flat(value, f"{prefix}{key}.") if isinstance(value, dict) else [(prefix + key, value)]
+
+    values = json.dumps([[row.get(key) for key in keys] for row in map(dict, map(flat, rows))])
+    return {"keys": keys, "count": len(rows), "sha256": hashlib.sha256(values.encode()).hexdigest()}
 
 
 def differences(found: object, wanted: object, place: str = "", loose: bool = False) -> list[str]:
@@ -17,6 +30,8 @@ def differences(found: object, wanted: object, place: str = "", loose: bool = Fa
 
     `loose` allows what changed on purpose after release 0.1: more filters, and another order of a list's legs.
     """
+    if isinstance(wanted, dict) and wanted.keys() == DIGEST and isinstance(found, list):
+        found = digest(found, wanted["keys"])
     if isinstance(wanted, dict) and isinstance(found, dict):
         names = [name for name in wanted if not (loose and name in MOVING)]
         lost = [f"{place}.{name} is gone" for name in names if name not in found]
@@ -70,6 +85,17 @@ def response_differences(release, recorded):
 def prefix_differences(text, wanted, place):
     """Compares the first JSON lines of a log that has grown since the recording."""
     return differences([json.loads(line) for line in text.splitlines()[:len(wanted)]], wanted, place)
+
+
+def event_differences(text, expected, place):
+    """Compares the events up to the recorded state hash with their list, or with a digest for each type."""
+    if isinstance(expected["events"], list):
+        return prefix_differences(text, expected["events"], place)
+    by_type = {}
+    for event in map(json.loads, text.splitlines()):
+        if int(event["sequence"].partition("-")[0]) <= expected["stateHash"]["index"]:
+            by_type.setdefault(event["type"], []).append(event)
+    return differences(by_type, expected["events"], place)
 
 
 def assert_none(wrong):

@@ -23,19 +23,23 @@ from object_store import ObjectStore
 from passkey import FLAG, Passkey
 from people import App
 from stored import StoredCluster, private_key
+from test_webhooks import Receiver
 
 HOUR, DAY = 3600, 86_400
 RELEASES = sorted(path.parent.name for path in pathlib.Path(__file__).parent.glob("*/expected.json"))
 # The data sets that have each feature. A newer one need not repeat the features of an older one.
 FEATURES = {feature: names for names, features in {
-    ("fe94dda", "12c14f2", "f5d4145", "b500a80"): ("users",),
-    ("12c14f2", "f5d4145", "b500a80"): ("short-lived state", "reports", "openid"),
+    ("fe94dda", "12c14f2", "f5d4145", "b500a80"): ("required logins", "erasure in the backup"),
+    ("12c14f2", "f5d4145", "b500a80", "c8ce7929"): ("short-lived state", "reports"),
+    ("12c14f2", "f5d4145", "b500a80"): ("openid", "expiry"),
     ("12c14f2", "f5d4145"): ("batches", "rebates", "proposed key", "deposit reviews", "open payment"),
-    ("f5d4145", "b500a80"): ("passkeys", "bucket", "continuous backup"),
+    ("f5d4145", "b500a80", "c8ce7929"): ("continuous backup",),
+    ("f5d4145", "b500a80"): ("passkeys", "bucket"),
     ("f5d4145",): ("countdowns", "branding and proof", "random id", "discarded deposits", "archived batch"),
     ("b500a80",): (
         "auctions", "links", "verified passkeys", "bank transfers", "webhooks", "ethereum", "evacuation",
         "restored cluster"),
+    ("c8ce7929",): ("lease", "protected markets", "support", "replay points", "unfinished work", "successor"),
 }.items() for feature in features}
 # The nodes' setting, in the data that has history in a bucket.
 ARCHIVE = ("--history-archive", "s3://venue/history")
@@ -63,6 +67,13 @@ def read_expected(source):
         # Release 0.2 recorded a single response of the admin API, under keys of its own.
         expected["tokens"] = {"connector": expected["connectorToken"]}
         expected["admin"] = [{"as": "connector", "path": "custody/withdrawals", "answer": expected["connector"]}]
+    if "stateHashes" in expected:
+        # Release 0.6 recorded these in another form.
+        large = expected["large"]
+        expected["outcomes"] = [{
+            "as": "bidder", "path": "/api/v3/order", "query": large["query"],
+            "answer": {**large["answer"], "fills": large["fills"]}}]
+        expected["stateHash"], expected["snapshot"] = expected["stateHashes"][-1], {"directory": expected["snapshot"]}
     repaired = source / "repaired.json"
     for repair in json.loads(repaired.read_text()) if repaired.exists() else []:
         if "report" in repair:
@@ -143,12 +154,17 @@ class Release:
             store.client.put_object(Bucket="venue", Key=str(path.relative_to(bucket)), Body=data)
         self.cluster.variables = store.variables()
 
-    def restore(self, source, *options):
-        """Restores into a new cluster whose only member is node 9, and returns the output of exctl."""
-        output = self.cluster.run("snapshot", "restore", source, "--data-dir", "node9", "--id", "9", *options)
+    def write_restored(self, source, *options):
+        """Restores into the data directory of node 9, and returns the output of exctl."""
+        shutil.rmtree(self.folder / "node9", ignore_errors=True)
+        return self.cluster.run("snapshot", "restore", source, "--data-dir", "node9", "--id", "9", *options)
+
+    def restore(self, source, *options, seconds_later=HOUR):
+        """Restores and starts a new cluster whose only member is node 9, and returns the output of exctl."""
+        output = self.write_restored(source, *options)
         shutil.copy(self.folder / "node1.conf", self.folder / "node9.conf")
         self.cluster.join(9)
-        self.start(9, is_closed="--closed" in options, id="9", data_dir="node9")
+        self.start(9, seconds_later=seconds_later, is_closed="--closed" in options, id="9", data_dir="node9")
         assert [member["id"] for member in self.cluster.ctl("member", "list")] == [9]
         return output
 
@@ -200,6 +216,15 @@ class Release:
         """Returns a free balance of the account that has the API key `who`."""
         balances = self.cluster.call("GET", "/api/v3/account", who)["balances"]
         return sum(Decimal(entry["free"]) for entry in balances if entry["asset"] == asset)
+
+    def export_webhooks(self, node):
+        """Continues the stored export of customers' events. Returns the result of exctl, and the delivered events."""
+        self.use_exctl_as("reports")
+        with Receiver(self.folder) as receiver:
+            done = self.cluster.exctl(
+                "events", "export", "--to", receiver.url, "--receiver-ca", str(receiver.authority), "--type",
+                "customer*", "--secret-file", "webhook.secret", "--position-file", "webhook.position", node=node)
+        return done, receiver.events((self.folder / "webhook.secret").read_text().strip())
 
     def set_level(self, who, level):
         self.admin("identity", "POST", f"people/{self.users[who]['person']}/level", {"level": level})

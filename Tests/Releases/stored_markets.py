@@ -38,6 +38,35 @@ def wait_for_end_of_halt(cluster):
     wait_for_trading(cluster, "HALT", 106, 1)
 
 
+def finish_call(cluster, base):
+    """Ends a volatility halt. A jump of the clock is an outage, after which a call runs for another 30 seconds."""
+    def is_over():
+        cluster.clock.move(3)
+        # A write puts each step into the log.
+        assert "code" not in cluster.call("POST", "/castle/v1/countdownCancelAll", "bidder", countdownTime=0)
+        return "auction" not in market(cluster, base)
+
+    cluster.clock.move(HALT_SECONDS)
+    assert any(is_over() for _ in range(12)), f"the call of {base} does not end"
+
+
+def check_protected_halt(release):
+    """The example in docs/reference/auctions.md: four stops have joined a halt. One sells at 94, and three rest."""
+    cluster = release.cluster
+    assert_none(differences(market(cluster, "HALT"), release.expected["halt"], "halt"))
+    for base, anchor in (("HALT", 100), ("RESTING", 94)):
+        assert Decimal(cluster.call("GET", "/api/v3/referencePrice", symbol=f"{base}USDT")["referencePrice"]) == anchor
+    finish_call(cluster, "HALT")
+    wait_for_trading(cluster, "HALT", 94, 1)
+    resting = cluster.call("GET", "/api/v3/openOrders", "seller", symbol="HALTUSDT")
+    assert [(order["type"], order["price"]) for order in resting] == [("STOP_LOSS", "87.30000000")] * 3
+
+
+def check_resting_stop(release):
+    """A stop that has rested since an earlier halt trades at the edge of the band."""
+    assert place(release.cluster, "BUY", "RESTING", 1, 94)["fills"][0]["price"] == "89.30000000"
+
+
 def check_halts(release):
     """No halt begins in the pause after one, and an extended halt is not extended again."""
     cluster = release.cluster

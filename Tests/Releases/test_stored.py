@@ -4,16 +4,17 @@ Each folder beside this file holds the data directories of one release and the r
 Not here: continuing to use a particular feature (the other test_stored files).
 """
 
+import csv
 import re
 
 import pytest
 
 from browser import Browser
 from castle import exchange
-from comparison import api_differences, assert_none, differences, prefix_differences, response_differences
+from comparison import (
+    api_differences, assert_none, differences, event_differences, prefix_differences, response_differences)
 from release import ARCHIVE, DAY, FEATURES, HOUR, RELEASES, each_release_with
 from stored_markets import wait_for_end_of_halt
-from test_webhooks import Receiver
 
 # The symbol, price and quantity of buy orders that rest in the stored books.
 BIDS = [("BTCUSDT", "50000", "0.001"), ("SOLUSDT", "140", "1")]
@@ -38,7 +39,8 @@ def check_logins(release):
         assert release.log_in_with("phone", node=1) is None
     for who in sorted({page["as"] for page in release.expected["pages"]} - release.browsers.keys()):
         release.log_in(who)
-    assert cluster.exctl("account", "list").returncode == 1, "the admin token has regained its rights"
+    if release.has("required logins"):
+        assert cluster.exctl("account", "list").returncode == 1, "the admin token has regained its rights"
     wrong_password = {**release.credentials(names.without_factor), "password": "not the password at all"}
     for body in (wrong_password, *map(release.credentials, (names.erased, *names.locked))):
         assert Browser(cluster).refusal("POST", "login", body), body["name"]
@@ -55,17 +57,13 @@ def log_differences(release):
     # In the data since release 0.3, node 4 keeps events for only one day.
     for node in (1, 2):
         events = cluster.run("events", "tail", "--from", "oldest", "--once", node=node)
-        wrong += prefix_differences(events, expected["events"], f"node {node}: events")
+        wrong += event_differences(events, expected, f"node {node}: events")
     return wrong
 
 
 def check_webhooks_resume(release):
-    release.use_exctl_as("reports")
-    with Receiver(release.folder) as receiver:
-        release.cluster.run(
-            "events", "export", "--to", receiver.url, "--receiver-ca", str(receiver.authority), "--type", "customer*",
-            "--secret-file", "webhook.secret", "--position-file", "webhook.position", node=1)
-    delivered = receiver.events((release.folder / "webhook.secret").read_text().strip())
+    done, delivered = release.export_webhooks(node=1)
+    assert done.returncode == 0, done.stderr
     events = [event for event in release.expected["events"] if event["type"].startswith("customer")]
     assert_none(differences(delivered, events[release.expected["delivered"]:], "webhooks"))
 
@@ -86,7 +84,7 @@ def check_order_ids_continue(release):
 @pytest.mark.parametrize(("release", "seconds_later"), [
     *(pytest.param(name, HOUR, id=name) for name in RELEASES),
     # By then, sessions, closed order ids and fee volumes have expired.
-    *(pytest.param(name, 400 * DAY, id=f"{name}-after-400-days") for name in FEATURES["short-lived state"]),
+    *(pytest.param(name, 400 * DAY, id=f"{name}-after-400-days") for name in FEATURES["expiry"]),
 ], indirect=["release"])
 def test_stored_data_answers_as_its_release_did(release, seconds_later):
     cluster, expected = release.cluster, release.expected
@@ -144,11 +142,13 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
     recorded = next(
         question["answer"] for question in expected["answers"]
         if question["path"] == "/api/v3/historicalTrades" and question["parameters"]["symbol"] == "ETHUSDT")
-    assert before and differences(before, recorded[:len(before)]) == []
+    shared = before[recorded[0]["id"] - 1:]
+    assert shared and differences(shared, recorded[:len(shared)]) == []
     order = cluster.call(
         "POST", "/api/v3/order", "taker", symbol="ETHUSDT", side="SELL", type="MARKET", quantity="0.1")
     assert order["status"] == "FILLED", order
-    assert trades()[len(before)]["id"] == before[-1]["id"] + 1
+    new = trades()[len(before)]["id"]
+    assert new > 10**13 if release.has("successor") else new == before[-1]["id"] + 1
 
 
 @each_release_with("reports")
@@ -160,14 +160,18 @@ def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
         release.cluster.run(
             "report", report, *options, *(ARCHIVE if release.has("bucket") else ()),
             "--snapshot", expected["snapshot"]["directory"], "--file", file.name)
+        found = file.read_text(encoding="utf-8").splitlines()
+        if "reports" in expected:
+            assert_none(differences(list(csv.DictReader(found)), expected["reports"][report], report))
+            continue
         lines = expected["accounting"][report]
         if report == "journal":
             # Release 0.6 has added the last column.
             lines = [f"{lines[0]},corrects", *(f"{line}," for line in lines[1:])]
-        assert file.read_text(encoding="utf-8").splitlines() == lines
+        assert found == lines
 
 
-@pytest.mark.parametrize("release", RELEASES, indirect=True)
+@pytest.mark.parametrize("release", [name for name in RELEASES if name not in FEATURES["successor"]], indirect=True)
 def test_a_stored_snapshot_that_is_restored_closed_has_the_protections_of_today(release):
     cluster = release.cluster
     assert "is raised from" in release.restore(release.expected["snapshot"]["directory"], "--closed")
@@ -176,7 +180,7 @@ def test_a_stored_snapshot_that_is_restored_closed_has_the_protections_of_today(
 
 
 @pytest.mark.parametrize("point", ["stateHash", "beforeErasure"])
-@each_release_with("users")
+@each_release_with("erasure in the backup")
 def test_a_stored_backup_restores_to_the_recorded_state(release, point):
     cluster, expected, names = release.cluster, release.expected, release.names
     assert_none(differences(cluster.ctl("snapshot", "verify", "backups"), expected["backup"], "backup"))

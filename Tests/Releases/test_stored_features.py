@@ -1,4 +1,4 @@
-"""Stored passkeys, transfers, countdowns, branding, backups and exchange ids stay usable.
+"""Stored passkeys, transfers, corrections, countdowns, branding, backups and exchange ids stay usable.
 
 Not here: the recorded responses, including those from history in a bucket (test_stored).
 """
@@ -7,9 +7,11 @@ import json
 import re
 from decimal import Decimal
 
+from browser import Browser
 from castle import exchange, flip, until
 from comparison import assert_none, differences
 from release import DAY, SECOND_CLUSTER, TREASURER, each_release_with
+from stored_markets import check_resting_stop
 from test_passkeys import challenge
 
 # The options with which the stored backups were made. Others would take a new snapshot, or delete the old ones.
@@ -64,6 +66,54 @@ def test_stored_transfers_are_credited_once(release):
         toAccountType="SPOT", asset="USDT", amount="12.5", clientTranId="once")
     assert_none(differences(repeated, release.expected["transfer"], "transfer"))
     assert release.free("main", "USDT") == Decimal("87.5")
+    assert release.cluster.ctl("verify")["equal"] is True
+
+
+def check_corrections(release):
+    """Of the corrected deposit of 500, the correction `moved` took 300 and a recall took 150."""
+    recorded = release.expected["correction"]
+
+    def correct(name, amount):
+        return release.send("token", "POST", "corrections", {
+            "id": name, "corrects": recorded["original"], "asset": "CHF", "amount": amount, "to": recorded["to"]})[1]
+
+    assert correct("moved", "300").get("repeated") is True
+    assert correct("more", "50.01").get("code") == "exceeds"
+
+
+def check_bank_ids(release):
+    def book(transaction, amount):
+        return release.admin("token", "POST", "deposits/bank", {
+            "asset": "CHF", "network": "SEPA", "amount": amount, "txId": transaction,
+            "account": release.users["payer"]["account"]})
+
+    assert book("1/71", "100").get("repeated") is True
+    # Behaviour version 19 stored this id in a shortened form, so the full one is held as similar.
+    assert book("2027/tx-19", "19")["state"] == "pending"
+
+
+def check_recovered_account(release):
+    cluster, user = release.cluster, release.users["stolen"]
+    assert cluster.ctl("person", "show", user["name"])["account"] == user["account"]
+    assert Browser(cluster).refusal("POST", "login", release.credentials("stolen")) == "wrong"
+    assert "code" in cluster.call("GET", "/api/v3/account", "stolen"), "the thief's API key works"
+
+
+def check_repeated_replacement(release):
+    """The new order has kept the client order ID of the old one, and must survive a second copy of the request."""
+    repeated = release.cluster.call(
+        "POST", "/api/v3/order/cancelReplace", "bidder", symbol="OPENUSDT", side="BUY", type="LIMIT_MAKER", quantity=1,
+        price=50, cancelOrderId=release.expected["replaced"], cancelReplaceMode="STOP_ON_FAILURE",
+        newClientOrderId="kept")
+    assert repeated.get("code") == -2022, repeated
+
+
+@each_release_with("support")
+def test_stored_corrections_recoveries_and_replacements_take_effect_once(release):
+    release.start()
+    for check in (
+            check_corrections, check_bank_ids, check_recovered_account, check_repeated_replacement, check_resting_stop):
+        check(release)
     assert release.cluster.ctl("verify")["equal"] is True
 
 

@@ -9,7 +9,8 @@ from browser import PASSWORD, Browser
 from castle import exchange
 from comparison import assert_none, differences, response_differences
 from release import TREASURER, each_release_with
-from stored_markets import check_changed_markets, check_halts, check_raised_version, check_schedules
+from stored_markets import (
+    check_changed_markets, check_halts, check_protected_halt, check_raised_version, check_schedules)
 
 DUPLICATE_ORDER = -2010
 
@@ -28,10 +29,16 @@ def check_retries(release):
 
 def check_sessions_and_fee_tiers(release):
     """Nobody logs in, so the requests use the stored cookies and tokens."""
-    for who, cookies in release.expected["cookies"].items():
+    for who, cookies in release.expected.get("cookies", {}).items():
         release.browsers[who] = Browser(release.cluster)
         release.browsers[who].cookies = dict(cookies)
     assert_none(response_differences(release, release.expected["recent"]))
+
+
+def check_lease(release):
+    """The stored lease keeps a second process off its network."""
+    second = {"network": "BTC", "holder": "first", "process": 2, "seconds": 60}
+    assert release.send("hot-1", "POST", "custody/lease", second)[1].get("code") == "lease"
 
 
 def check_closed_order_ids(release):
@@ -83,6 +90,7 @@ def test_short_lived_state_continues_at_the_time_of_the_stop(release):
     check_sessions_and_fee_tiers(release)
     # The schedules come last, because they move the clocks by days.
     for feature, check in (
+            ("lease", check_lease), ("protected markets", check_protected_halt),
             ("batches", check_closed_order_ids), ("rebates", check_rebate), ("proposed key", check_open_proposal),
             ("auctions", check_halts), ("auctions", check_changed_markets), ("links", check_links),
             ("auctions", check_schedules)):
