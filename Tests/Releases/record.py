@@ -132,6 +132,19 @@ def compact(value: object, indent: str = "") -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
+def pack(folder: pathlib.Path, expected: dict, target: pathlib.Path) -> None:
+    """Writes both files of a data set, and removes the directory that contains `folder`."""
+    target.mkdir(parents=True, exist_ok=True)
+    (target / "expected.json").write_text(compact(expected) + "\n", encoding="utf-8")
+    # Diagnostic logs name the machine, and are not data.
+    for path in (*folder.glob("*.log"), *folder.glob("node*/state*/LOG*")):
+        path.unlink()
+    subprocess.run(
+        ["tar", "--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-C", folder.parent, "-cJf",
+         target.resolve() / "data.tar.xz", "data"], check=True, env={**os.environ, "XZ_OPT": "-9e"})
+    shutil.rmtree(folder.parent)
+
+
 def record(target: pathlib.Path) -> None:
     """Fills a cluster, writes down its answers, and packs it."""
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="castle-"))
@@ -146,15 +159,9 @@ def record(target: pathlib.Path) -> None:
         expected = answers(cluster, fill(cluster), began)
         cluster.stop()
         expected["snapshot"] = cluster.ctl("snapshot", "status", "node1")[0]
-    target.mkdir(parents=True, exist_ok=True)
-    (target / "expected.json").write_text(compact(expected) + "\n", encoding="utf-8")
-    for path in (*folder.glob("*.log"), folder / "node3.conf"):
-        path.unlink()
+    (folder / "node3.conf").unlink()
     shutil.rmtree(folder / "node3")
-    subprocess.run(
-        ["tar", "--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-C", scratch, "-cJf",
-         target.resolve() / "data.tar.xz", "data"], check=True, env={**os.environ, "XZ_OPT": "-9e"})
-    shutil.rmtree(scratch)
+    pack(folder, expected, target)
 
 
 if __name__ == "__main__":

@@ -40,6 +40,7 @@ FEATURES = {feature: names for names, features in {
         "auctions", "links", "verified passkeys", "bank transfers", "webhooks", "ethereum", "evacuation",
         "restored cluster"),
     ("c8ce7929",): ("lease", "protected markets", "support", "replay points", "unfinished work", "successor"),
+    ("c8ce7929/connector",): ("failed transfer",),
 }.items() for feature in features}
 # The nodes' setting, in the data that has history in a bucket.
 ARCHIVE = ("--history-archive", "s3://venue/history")
@@ -104,7 +105,7 @@ def original(source):
 @contextlib.contextmanager
 def unpacked(name):
     """Yields a `Release` whose nodes do not run yet."""
-    source = pathlib.Path(__file__).with_name(name)
+    source = pathlib.Path(__file__).parent / name
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="castle-", dir=ROOT / ".build"))
     try:
         copy_data(original(source).name, scratch)

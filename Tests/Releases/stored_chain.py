@@ -1,6 +1,7 @@
 """Runs the private chains and the connectors that are part of a release's stored data."""
 
 import contextlib
+import hashlib
 import shutil
 
 from chain import Connector
@@ -30,7 +31,7 @@ class StoredConnector(Connector):
 
 
 class StoredEthereum(Chain):
-    """The Ethereum test chain with the stored blocks, which deploy the token and the contract wallet."""
+    """The Ethereum test chain with the stored blocks, which deploy the token and any contract wallet."""
 
     def __init__(self, blocks):
         Node.__init__(self, new_chain(VISITOR.address), finality=2)
@@ -39,6 +40,22 @@ class StoredEthereum(Chain):
         self.world, self.provider = Wallet(self.serve), Provider(self)
         self.token, self.contract = map(contract_address, (0, 1))
         self.port = self.provider.server_port
+
+    def save(self, blocks):
+        """Writes one line for each block after the genesis, with its time and its transactions."""
+        lines = ([str(one.header.timestamp), *(f"0x{tx.encode().hex()}" for tx in one.transactions)]
+                 for one in self.blocks[1:])
+        blocks.write_text("".join(" ".join(line) + "\n" for line in lines))
+
+
+def payee(name):
+    """Returns the address that a stored Ethereum withdrawal pays."""
+    return "0x" + hashlib.sha256(name.encode()).hexdigest()[:40]
+
+
+def lasting_findings(release, service, network):
+    listed = release.admin(service, "GET", f"custody/findings?network={network}")["findings"]
+    return sorted(one["id"] for one in listed if not one["id"].startswith("failure:"))
 
 
 @contextlib.contextmanager

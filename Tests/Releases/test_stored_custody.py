@@ -7,7 +7,7 @@ from castle import free_ports, until
 from comparison import assert_none, differences, wait_for
 from contract import is_ready
 from release import HOUR, SECOND_CLUSTER, TREASURER, each_release_with
-from stored_chain import stored_chain, stored_ethereum
+from stored_chain import lasting_findings, payee, stored_chain, stored_ethereum
 
 
 @each_release_with("deposit reviews")
@@ -95,11 +95,6 @@ def test_the_archive_of_the_journal_knows_a_batch_that_a_restored_exchange_does_
     assert not any(archived["txId"] in line for line in findings), findings
 
 
-def lasting_findings(release, service, network):
-    listed = release.admin(service, "GET", f"custody/findings?network={network}")["findings"]
-    return sorted(one["id"] for one in listed if not one["id"].startswith("failure:"))
-
-
 @each_release_with("evacuation")
 def test_an_evacuated_connector_stays_stopped_and_keeps_its_findings(release):
     # They are older than the blocks that the connector still reads, so only its journal has them.
@@ -114,6 +109,25 @@ def test_an_evacuated_connector_stays_stopped_and_keeps_its_findings(release):
         wait_for(connector.metrics, {"findings": Decimal(len(findings))})
     assert lasting_findings(release, "chain-1", "LTC") == findings
     assert release.cluster.ctl("verify")["equal"] is True
+
+
+def finish_ethereum_payments(release, node):
+    payments = release.expected["ethereum"]["open"]
+    # The pool has lost this payment, which must be signed to the same bytes again.
+    wait_for(lambda: [f"0x{tx.hash.hex()}" for tx in [*node.pool.values()]], [payments["eth-open"]["txId"]])
+    node.finalize()
+    for name, payment in payments.items():
+        wait_for(lambda name=name: release.admin("eth-1", "GET", f"withdrawals?id={name}")["withdrawals"],
+                 [{"state": "confirmed", "txId": payment["txId"]}])
+
+
+def check_nothing_is_paid_again(release, node, connector):
+    recorded = release.expected["ethereum"]
+    node.finalize()
+    wait_for(connector.metrics, {"chain_height": Decimal(node.final)})
+    for name, payment in recorded["open"].items():
+        assert node.world.balance(node.token if payment["isToken"] else None, payee(name)) == payment["units"]
+    assert lasting_findings(release, "eth-1", "EVM") == recorded["findings"]
 
 
 @each_release_with("ethereum")
@@ -133,20 +147,11 @@ def test_the_ethereum_connector_continues_from_the_copy_of_its_journal(release):
         return sorted(one["txId"][-2:] for one in listed if one["asset"] == "XETH" and "-" in one["txId"])
 
     with stored_ethereum(release) as (node, connector):
-        # The pool has lost this payment, which must be signed to the same bytes again.
-        wait_for(lambda: [f"0x{tx.hash.hex()}" for tx in [*node.pool.values()]], [recorded["open"]["eth-open"]["txId"]])
+        finish_ethereum_payments(release, node)
         node.pay_by_contract(recorded["addresses"]["secure"], 10**16)
         node.finalize()
-        for name, payment in recorded["open"].items():
-            wait_for(lambda name=name: release.admin("eth-1", "GET", f"withdrawals?id={name}")["withdrawals"],
-                     [{"state": "confirmed", "txId": payment["txId"]}])
         wait_for(deposits_from_contracts, ["-0", "-1"])
-        node.finalize()
-        wait_for(connector.metrics, {"chain_height": Decimal(node.final)})
-        for name, payment in recorded["open"].items():
-            payee = "0x" + hashlib.sha256(name.encode()).hexdigest()[:40]
-            assert node.world.balance(node.token if payment["isToken"] else None, payee) == payment["units"]
-        assert lasting_findings(release, "eth-1", "EVM") == recorded["findings"]
+        check_nothing_is_paid_again(release, node, connector)
         connector.kill()
 
         # Only reconcile reads the journal's archive.
@@ -157,6 +162,34 @@ def test_the_ethereum_connector_continues_from_the_copy_of_its_journal(release):
         assert code == 0, output
     assert release.free("waiting", "XUSD") == 40
     assert release.cluster.ctl("verify")["equal"] is True
+
+
+@each_release_with("failed transfer")
+def test_the_ethereum_connector_keeps_a_failed_transfer_and_finishes_its_payments(release):
+    cluster, recorded, journal = release.cluster, release.expected["ethereum"], release.folder / "eth.journal"
+    stored, (finding,) = journal.read_bytes(), recorded["findings"]
+    assert finding.startswith(f"failed-transfer:{recorded['address']}:XUSD:")
+    release.start(seconds_later=1)
+    with stored_ethereum(release) as (node, connector):
+        # The journal has another path here, so the connector waits for the stored lease, and then takes over.
+        wait_for(connector.metrics, {'paused{reason="standby"}': Decimal(1)})
+        assert journal.read_bytes().startswith(stored)
+        cluster.clock.move(HOUR)
+        finish_ethereum_payments(release, node)
+        check_nothing_is_paid_again(release, node, connector)
+
+        # The failed collection is repeated only after the dismissal, with the deposit that has arrived since.
+        connector.wait_rounds()
+        assert (node.pool, node.world.balance(node.token, recorded["address"])) == ({}, 1007 * 10**6)
+        cluster.ctl("connector", "dismiss", "EVM", finding)
+        until(60, connector.log, lambda: node.mine() or not node.world.balance(node.token, recorded["address"]), 0.3)
+        node.finalize()
+        connector.kill()
+        code, output = connector.run("reconcile")
+        assert code == 0, output
+    # The account has received 300 billion, 1,000 and 7, and has withdrawn 100,000,000,000.25 and 12.5.
+    balance, = cluster.ctl("account", "show", recorded["account"])["balances"]
+    assert (Decimal(balance["free"]), Decimal(balance["locked"])) == (Decimal("200000000994.25"), 0)
 
 
 @each_release_with("restored cluster")
