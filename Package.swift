@@ -173,7 +173,7 @@ let package = Package(
     tests("Wire", ["Wire", "TestSupport"]),
     tests("Support", ["Support", "Wire", "TestSupport"]),
     tests("Raft", ["Raft", "Wire", "TestSupport"]),
-    tests("Engine", ["Engine", "Schema", "Wire", "TestSupport"]),
+    tests("Engine", ["Engine", "Market", "Schema", "Wire", "TestSupport"]),
     tests("Market", ["Market", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
     tests(
       "Replica",

@@ -24,7 +24,7 @@ extension NaiveExchange {
       return try applyDiscount(command)
     case .setFeatures(let features): settings.disabledFeatures = features
     case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 23 else { throw .levelRefused }
+      guard set.version >= settings.behaviour, set.version <= 24 else { throw .levelRefused }
       settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }

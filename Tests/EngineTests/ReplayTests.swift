@@ -1,5 +1,9 @@
-// ReplayTests: every version must reproduce the state hashes of a recorded command log. Also
-// restarts the exchange from older rows after a kill at every index.
+// ReplayTests: every release must reproduce the results of the stored logs. Also restarts the exchange from older
+// rows after a kill at every index.
+//
+// Scenarios/replay.log is one log of release 0.2, up to behaviour version 6. Scenarios/versions.log has short logs that
+// exercise each rule before and after its version (ReplayCase). Existing lines never change: if one fails, then clusters
+// can no longer replay their logs.
 
 import Engine
 import Foundation
@@ -46,139 +50,7 @@ import Wire
     }
   }
 
-  /// Generates the log. It covers every kind of command at behaviour versions 1 and 2, then
-  /// commission in a discount asset, then commission priced through a third asset at versions 2 and
-  /// 3, then withdrawal notes at version 4, then users and their funds at version 6.
-  /// Add new commands at the end, so that the recorded log only grows.
-  static func stream() -> [Line] {
-    var random = RandomCommands(seed: 22)
-    var stamp = World.start
-    var lines: [Line] = []
-    func add(_ command: Command) {
-      let header = CommandHeader(
-        requestID: RequestID(0, 0, 0, 0), key: World.key(for: command), timestamp: stamp,
-        deadline: .max)
-      var writer = ByteWriter()
-      CommandCodec.encode(Request(header: header, command: command), into: &writer)
-      lines.append(.command(stamp: stamp, bytes: writer.bytes))
-    }
-    for command in World.setUp(accounts: 4, funds: 400_000, filters: World.filters(step: 10)) {
-      add(command)
-    }
-    for step in 0..<360 {
-      if step == 180 { add(.setBehaviour(SetBehaviour(version: 2))) }
-      stamp += random.pause()
-      add(random.random.chance(8) ? random.movement() : random.nextConditional())
-      if step % 20 == 19 { lines.append(.hash("")) }
-    }
-    for step in 0..<120 {
-      stamp += random.pause()
-      add(step < 5 || random.random.chance(8) ? random.discount(step) : random.nextConditional())
-      if step % 20 == 19 { lines.append(.hash("")) }
-    }
-    for command in bridge() { add(command) }
-    for step in 0..<160 {
-      if step == 40 { add(.setBehaviour(SetBehaviour(version: 3))) }
-      // A price is valid for one day.
-      stamp += step % 40 == 30 ? 1_445 * 60_000_000 : random.random.pick(1...60) * 1_000_000
-      let symbols = [World.first, World.second, World.third, World.third]
-      let symbol = symbols[Int(random.random.pick(0...3))]
-      let price: Int64 = symbol == World.first ? 25_000 : 10_000
-      add(
-        World.limit(
-          Int(random.random.pick(0...3)), random.random.chance(50) ? .buy : .sell,
-          10 * random.random.pick(1...400), at: price + 10 * random.random.pick(-1...1),
-          id: "b\(step)", .gtc, symbol: symbol))
-      if step % 20 == 19 { lines.append(.hash("")) }
-    }
-    for number in 0..<6 {
-      if number == 3 { add(.setBehaviour(SetBehaviour(version: 4))) }
-      stamp += 1_000_000
-      for command in withdrawal("n\(number)") { add(command) }
-      lines.append(.hash(""))
-    }
-    add(.setBehaviour(SetBehaviour(version: Behaviour.users)))
-    for command in UserTests.everyCommand {
-      stamp += 1_000_000
-      add(.people(command))
-    }
-    lines.append(.hash(""))
-    for command in FundsTests.everyCommand {
-      stamp += 1_000_000
-      add(.money(command))
-    }
-    lines.append(.hash(""))
-    return lines
-  }
-
-  /// Returns a withdrawal that gets a transaction hash when sent and is confirmed without a note.
-  private static func withdrawal(_ id: String) -> [Command] {
-    let request = RequestWithdrawal(
-      account: World.account(0), asset: World.base, amount: 10, fee: 1, network: "net",
-      address: "somewhere", id: id)
-    let moves: [(WithdrawalState, String)] = [
-      (.approved, "seen"), (.sent, "hash-\(id)"), (.confirmed, ""),
-    ]
-    return [.requestWithdrawal(request)]
-      + moves.map {
-        .moveWithdrawal(
-          MoveWithdrawal(account: World.account(0), id: id, state: $0.0, note: $0.1))
-      }
-  }
-
-  /// Opens and empties all markets, adds a third that is priced in the discount asset only through
-  /// another asset, and opts accounts into the discount.
-  private static func bridge() -> [Command] {
-    var commands = World.bridge(
-      accounts: 4, funds: 40_000_000, filters: World.filters(step: 10))
-    for symbol in [World.first, World.second, World.third] {
-      commands.append(.setSymbolStatus(SetSymbolStatus(symbol: symbol, status: .trading)))
-      commands.append(.setSymbolDiscount(SetSymbolDiscount(symbol: symbol, isOffered: true)))
-    }
-    for number in 0..<4 {
-      for symbol in [World.first, World.second] {
-        commands.append(
-          .cancelAllOrders(
-            CancelAllOrders(
-              account: World.account(number), symbol: symbol,
-              cancelClientOrderID: World.text("clear\(number)"))))
-      }
-      for asset in [World.base, World.quote, World.other] {
-        let id = "more\(number).\(asset.value)"
-        commands.append(
-          .deposit(
-            ManualMovement(account: World.account(number), asset: asset, amount: 40_000_000, id: id)
-          ))
-      }
-      commands.append(
-        .setAccountDiscount(
-          SetAccountDiscount(account: World.account(number), isUsed: number < 3)))
-    }
-    commands.append(.setExchangeLimits(.none))
-    commands.append(
-      .setDiscount(DiscountSettings(asset: World.other, factor: 75_000_000)))
-    return commands
-  }
-
-  static func write(_ lines: [Line]) throws {
-    let texts = lines.map { line in
-      switch line {
-      case .hash(let hash): return "= \(hash)"
-      case .command(let stamp, let bytes):
-        return "\(stamp) \(Hex.encode(bytes))"
-      }
-    }
-    let head = "# Commands (stamp, bytes) and the state hash after them. See ReplayTests.\n"
-    try (head + texts.joined(separator: "\n") + "\n").write(
-      to: file, atomically: true, encoding: .utf8)
-  }
-
-  /// `REPLAY_REWRITE=1` records a new log. Use it only for a change to rows or commands that the
-  /// changelog declares.
   @Test func `a recorded log replays to the same state hashes`() throws {
-    if ProcessInfo.processInfo.environment["REPLAY_REWRITE"] == "1" {
-      try Self.write(Self.replay(Self.stream(), .none))
-    }
     let lines = try Self.read()
     let hashes = lines.count { if case .hash = $0 { true } else { false } }
     #expect(hashes == 40 && lines.count > 700)
@@ -192,6 +64,37 @@ import Wire
     for bug in bugs {
       #expect(try Self.replay(lines, bug) != lines, "\(bug)")
     }
+  }
+
+  @Test(arguments: try ReplayCase.all())
+  func `a stored case has its recorded digests at each version`(stored: ReplayCase) throws {
+    #expect(!stored.recorded.isEmpty)
+    for (version, digests) in stored.recorded {
+      #expect(try stored.digests(at: version) == digests, "version \(version)")
+    }
+  }
+
+  @Test func `the stored cases test every released version`() throws {
+    let versions = try ReplayCase.all().flatMap { $0.recorded.map(\.version) }
+    #expect(Set(Behaviour.first...Behaviour.minimum).subtracting(versions) == [])
+  }
+
+  /// `REPLAY_APPEND=NAME.txt` appends a scenario's commands, with their digests at the two newest versions.
+  @Test(.enabled(if: ProcessInfo.processInfo.environment["REPLAY_APPEND"] != nil))
+  func `a scenario is appended to the stored cases`() throws {
+    let name = try #require(ProcessInfo.processInfo.environment["REPLAY_APPEND"])
+    var (lines, stored) = (["case \(name)", "raise"], ReplayCase(name: name, steps: [.raise]))
+    _ = try ScenarioFile(name: name).run { stamp, requests in
+      lines.append(ReplayCase.line(stamp, requests))
+      stored.steps.append(.entry(stamp: stamp, requests))
+    }
+    for version in [Behaviour.newest - 1, Behaviour.newest] {
+      lines.append("= \(version) \(try stored.digests(at: version))")
+    }
+    let file = try FileHandle(forWritingTo: ReplayCase.file)
+    try file.seekToEnd()
+    try file.write(contentsOf: Data((lines.joined(separator: "\n") + "\n").utf8))
+    try file.close()
   }
 
   /// Kills the exchange at every index and restarts it from rows a few entries older. Returns how

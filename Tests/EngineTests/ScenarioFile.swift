@@ -6,6 +6,7 @@
 // Not here: the commands (ScenarioVenue) and the output format (ScenarioReport).
 
 import Foundation
+import Schema
 import Testing
 
 /// A command and its expected output.
@@ -34,10 +35,11 @@ struct ScenarioFile: CustomTestStringConvertible, Sendable {
   }
 
   /// Runs the file and returns its lines with the actual output in place of the expected output.
-  func run() throws -> [String] {
+  func run(onEntry: ((Int64, [Request]) -> Void)? = nil) throws -> [String] {
     let lines = try read()
     var written: [String] = []
     var venue = ScenarioVenue()
+    venue.world.onEntry = onEntry
     for (number, line) in lines.enumerated() {
       if line.hasPrefix("  ") { continue }
       written.append(line)

@@ -35,6 +35,8 @@ struct World: ~Copyable {
   private var index: UInt64 = 0
   private(set) var lastEvents: [Event] = []
   private(set) var lastReply = Reply.done
+  /// Receives the timestamp and the requests of each call of `run` and `passTime`.
+  var onEntry: ((Int64, [Request]) -> Void)?
 
   init(horizon: ClientIDHorizon = .standard) { exchange = Exchange(horizon: horizon) }
 
@@ -122,7 +124,9 @@ struct World: ~Copyable {
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, index), key: key ?? Self.key(for: command), timestamp: stamp,
       deadline: .max)
-    let reply = exchange.apply(Request(header: header, command: command), stamp: stamp, &batch)
+    let request = Request(header: header, command: command)
+    onEntry?(stamp, [request])
+    let reply = exchange.apply(request, stamp: stamp, &batch)
     lastEvents = Array(batch.events)
     lastReply = reply
     return reply
@@ -133,6 +137,7 @@ struct World: ~Copyable {
     var batch = EventBatch()
     index += 1
     batch.begin(index: index, stamp: stamp)
+    onEntry?(stamp, [])
     exchange.passTime(to: stamp, &batch)
     lastEvents = Array(batch.events)
   }
