@@ -23,24 +23,18 @@ struct EngineCommand: ParsableCommand {
   @Option(help: "Log time between commands in microseconds. Determines when outcomes expire.")
   var pace: Int64 = 50
 
-  @Option(
-    help: """
-      Run at the newest behaviour version with fee tiers 'on' or 'off'. With tiers, every maker \
-      has a rebate rate. Default: the first behaviour version, which has no tiers.
-      """)
-  var tiers: Tiers?
+  @Option(help: "Fee tiers, 'on' or 'off'. With tiers, every maker has a rebate rate.")
+  var tiers = Tiers.off
 
   enum Tiers: String, ExpressibleByArgument, CaseIterable { case on, off }
 
-  /// The commands that select the behaviour version and the fee schedule.
+  /// The commands that set the fee schedule.
   private var settings: [Command] {
-    guard let tiers else { return [] }
+    guard tiers == .on else { return [] }
     let steps = (0..<Int64(FeeSchedule.tiersMax)).map {
       FeeTier(volume: $0 * 1_000_000_000, maker: -10_000 - $0, taker: 100_000 - $0)
     }
-    let schedule = FeeSchedule(asset: AssetID(2), tiers: steps)
-    return [.setBehaviour(SetBehaviour(version: Behaviour.newest))]
-      + (tiers == .on ? [.setFeeSchedule(schedule)] : [])
+    return [.setFeeSchedule(FeeSchedule(asset: AssetID(2), tiers: steps))]
   }
 
   func validate() throws {

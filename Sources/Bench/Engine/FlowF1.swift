@@ -71,6 +71,7 @@ struct FlowRequests {
       maxOpenOrders: 0)
     var commands: [Command] = [
       .genesis(GenesisMark(clusterID: "bench", hash: [UInt8](repeating: 1, count: 32))),
+      .setBehaviour(SetBehaviour(version: Behaviour.newest)),
       .addAsset(AddAsset(name: "BASE", scale: 6)), .addAsset(AddAsset(name: "QUOTE", scale: 6)),
       .addSymbol(
         AddSymbol(

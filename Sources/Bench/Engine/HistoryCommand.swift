@@ -110,7 +110,10 @@ private struct HistoryRun {
     let symbol = SymbolInfo(
       id: SymbolID(1), name: "BTCUSDT", base: assets[0].id, quote: assets[1].id, status: .trading,
       filters: filters, makerRate: 100_000, takerRate: 100_000)
-    events = assets.map { .assetAdded($0) } + [.symbolChanged(symbol)]
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
+    events =
+      [.settingsChanged(settings)] + assets.map { .assetAdded($0) } + [.symbolChanged(symbol)]
     try storeEntry()
   }
 

@@ -34,6 +34,7 @@ struct SizeRun: ~Copyable {
   ) throws -> Int {
     try add(
       .admin, .genesis(GenesisMark(clusterID: "bench", hash: [UInt8](repeating: 1, count: 32))))
+    try add(.admin, .setBehaviour(SetBehaviour(version: Behaviour.newest)))
     try add(.admin, .addAsset(AddAsset(name: "QUOTE", scale: 6)))
     let filters = SymbolFilters(
       minPrice: 0, maxPrice: 0, tickSize: 10_000, minQuantity: 0, maxQuantity: 0, stepSize: 1_000,
@@ -49,7 +50,6 @@ struct SizeRun: ~Copyable {
     }
     for account in 0..<accounts { try open(account, symbols) }
     for order in 0..<orders { try place(order, accounts, symbols) }
-    if users > 0 { try add(.admin, .setBehaviour(SetBehaviour(version: Behaviour.users))) }
     for user in 0..<users { try logIn(user) }
     try flush()
     try store.flush()
