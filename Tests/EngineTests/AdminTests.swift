@@ -26,11 +26,11 @@ import Testing
           account: World.account(0), permissions: [], apiKey: "read", sealedSecret: [])))
     let order = World.limit(0, .buy, 100, at: 10_000, id: "a")
     #expect(world.run(order, key: KeyID(99)).rejection == .keyUnknown)
-    #expect(world.run(order, key: KeyID(.max)).rejection == .keyUnknown)
+    #expect(world.run(order, key: KeyID(.max)).rejection == .sessionUnknown)
     #expect(world.run(order, key: KeyID(2)).rejection == .permissionMissing)
     #expect(world.run(order, key: KeyID(4)).rejection == .permissionMissing)
     #expect(world.run(order, key: .admin).rejection == .permissionMissing)
-    #expect(world.run(World.cancel(0, order: 1), key: .admin).rejection == .permissionMissing)
+    #expect(world.run(World.cancel(0, order: 1), key: KeyID(4)).rejection == .permissionMissing)
     #expect(world.run(order, key: KeyID(1)).placed != nil)
     #expect(world.run(.revokeKey(RevokeKey(apiKey: "key0"))) == .done)
     #expect(world.run(.revokeKey(RevokeKey(apiKey: "key0"))) == .done)
@@ -108,6 +108,15 @@ import Testing
     var late = World()
     late.run(.addAsset(AddAsset(name: "A", scale: 1)))
     #expect(late.run(.genesis(mark)).rejection == .genesisRepeated)
+  }
+
+  @Test func `the behaviour version rises up to the newest, and never falls`() {
+    var world = World(version: Behaviour.minimum)
+    let rejections = [
+      Behaviour.newest + 1, Behaviour.newest, Behaviour.newest, Behaviour.newest - 1,
+    ]
+    .map { world.run(.setBehaviour(SetBehaviour(version: $0))).rejection }
+    #expect(rejections == [.levelRefused, nil, nil, .levelRefused])
   }
 
   @Test func `a deposit or withdrawal is booked once per id`() {

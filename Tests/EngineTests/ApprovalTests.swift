@@ -1,4 +1,4 @@
-// ApprovalTests: permissions, proposals and audit text at behaviour versions 6 and 7.
+// ApprovalTests: permissions, proposals and audit text.
 //
 // Not here: random attacks (LoneOperatorTests), the admin API (GatewayTests.AdminApprovalTests).
 
@@ -13,8 +13,8 @@ import Wire
   private static let deposit = Command.deposit(
     ManualMovement(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
 
-  /// The commands that need approval from version 7 on, and whether they needed a code before.
-  private static let newlyShared: [(Command, Bool)] = [
+  /// The commands that need two-person approval, and whether they need a code without it.
+  private static let approved: [(Command, Bool)] = [
     (.people(.addPerson(Venue.user(1, .none, .custody, .active))), true),
     (
       .createKey(
@@ -52,14 +52,13 @@ import Wire
     try venue.send(.people(.decide(Decide(proposal: number, agrees: true))), as: id)
   }
 
-  @Test(arguments: newlyShared)
-  func `approval and its code are required only at version 7 with two-person approval enabled`(
-    command: Command, hadCode: Bool
+  @Test(arguments: approved)
+  func `approval and its code are required only with two-person approval enabled`(
+    command: Command, needsCode: Bool
   ) throws {
-    for venue in [try Venue(version: Behaviour.users), try Venue(others: 0)] {
-      let reply = try venue.send(command, as: Venue.insider, withCode: hadCode)
-      #expect(reply.rejection == nil && venue.records.last?.note.action != "proposal.make")
-    }
+    let single = try Venue(others: 0)
+    let reply = try single.send(command, as: Venue.insider, withCode: needsCode)
+    #expect(reply.rejection == nil && single.records.last?.note.action != "proposal.make")
     let venue = try Venue()
     #expect(try venue.send(command, as: Venue.insider, withCode: false) == .rejected(.proofMissing))
     let number = try propose(command, venue)
@@ -78,8 +77,6 @@ import Wire
   func `support cannot set verification levels or manage operators and services`(command: Command)
     throws
   {
-    let old = try Venue(version: Behaviour.users, others: 0)
-    #expect(try old.send(command, as: Venue.support).rejection == nil)
     let venue = try Venue(others: 0)
     #expect(try venue.send(command, as: Venue.support) == .rejected(.roleMissing))
     #expect(try venue.send(command, as: Venue.insider).rejection == nil)
@@ -94,8 +91,6 @@ import Wire
   }
 
   @Test func `a proposed service's session id derives from the proposal number`() throws {
-    let old = try Venue(version: Behaviour.users)
-    #expect(try old.send(Venue.service(1), as: Venue.admin) == .rejected(.levelRefused))
     let venue = try Venue()
     let session = KeyID(openedIn: try propose(Venue.service(1), venue))
     #expect(venue.records.last?.note.subject == .nobody)
@@ -164,15 +159,10 @@ import Wire
     #expect(try approve(number, venue, as: Venue.admin) == .rejected(.proposalOutdated))
   }
 
-  @Test func `the audit log has the complete command from version 7 on`() throws {
+  @Test func `the audit log has the complete command`() throws {
     let addresses = (1...7).map { String(repeating: "\($0)", count: CommandCodec.Limit.address) }
     let command = Command.money(
       .addAddresses(AddAddresses(network: FundsTests.network.name, addresses: addresses)))
-    let old = try Venue(version: Behaviour.users)
-    let first = try propose(command, old)
-    #expect(
-      old.records.last?.note.details
-        == "proposal=\(first) action=address.add network=BASE-1 count=7")
     let venue = try Venue()
     let number = try propose(command, venue)
     let proposed = try #require(venue.records.last)
@@ -192,7 +182,7 @@ import Wire
   /// Flips each byte of each command that can be proposed: only secrets and personal data may leave the text unchanged.
   @Test func `every field of a proposal is rendered`() throws {
     let commands =
-      Self.newlyShared.map(\.0) + [
+      Self.approved.map(\.0) + [
         Self.deposit, Venue.service(1), .money(.setNetwork(FundsTests.network)),
         .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
         .money(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),

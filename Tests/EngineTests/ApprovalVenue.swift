@@ -21,17 +21,17 @@ final class ApprovalVenue {
   /// The ids of the open withdrawals. `large` needs two approvals.
   static let withdrawals = ["requested", "approved", "sending", "sent", "large"]
 
-  var world = World()
+  var world: World
 
   /// If `others` is above 0, the policy also requires personal operator logins.
   init(version: UInt32 = Behaviour.newest, others: UInt8 = 1, insider: Roles = .staff) throws {
+    world = World(version: version)
     world.begin(
       World.setUp().map { command in
         guard case .createAccount(var create) = command else { return command }
         create.permissions = [.trade, .withdraw, .transfer]
         return .createAccount(create)
       })
-    accept(.setBehaviour(SetBehaviour(version: version)))
     var policy = UserPolicy.standard
     policy.newAddressHours = 0
     accept(.people(.setPolicy(policy)))

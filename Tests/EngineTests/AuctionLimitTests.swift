@@ -12,8 +12,7 @@ import Testing
 
   private func world(accounts: Int = 3) -> World {
     var world = World()
-    world.begin(
-      World.setUp(accounts: accounts) + [.setBehaviour(SetBehaviour(version: Behaviour.auctions))])
+    world.begin(World.setUp(accounts: accounts))
     return world
   }
 
@@ -43,14 +42,13 @@ import Testing
     ])
   }
 
-  @Test func `a full call rejects further orders, and one command executes all of it`() {
-    var world = world(accounts: 51)
+  @Test func `one command executes all of a full call`() {
+    var world = world(accounts: 50)
     world.begin([Self.call])
     world.begin(
       (0..<CallAuction.ordersMax).map {
         World.limit($0 % 50, $0 % 2 == 0 ? .buy : .sell, 100, at: 1_000, id: "o\($0)")
       })
-    #expect(world.run(World.limit(50, .buy, 100, at: 1_000, id: "late")).rejection == .auctionFull)
     world.stamp += 1_000_000
     #expect(world.run(Self.uncross) == .done)
     #expect(world.exchange.openOrders == 0)
@@ -59,7 +57,7 @@ import Testing
 
   @Test func `a full call keeps a few places for every account`() {
     var world = world(accounts: 51)
-    world.begin([.setBehaviour(SetBehaviour(version: Behaviour.boundedWork)), Self.call])
+    world.begin([Self.call])
     world.begin(
       (0..<CallAuction.ordersMax).map { World.limit($0 % 50, .buy, 100, at: 1_000, id: "o\($0)") })
     let rejections = (0..<6).map {

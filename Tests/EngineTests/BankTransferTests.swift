@@ -107,7 +107,7 @@ struct BankTransferTests {
   func `an id that version 18 has shortened is not credited again`(restarts: Bool) throws {
     let old = try Self(version: 18)
     #expect(try old.credit(Self.book("AB171", 50)) == 50)
-    old.venue.world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    old.venue.world.run(World.upgrade)
     for id in ["AB171", "ab-1/71", "AB_17/1"] {
       #expect(try old.credit(Self.book(id, 50), restarts: restarts) == 0, "\(id)")
     }

@@ -11,9 +11,7 @@ import Wire
 @Suite struct BatchTests {
   private static func world(accounts: Int = 3, funds: Int64 = 1_000_000_000) -> World {
     var world = World()
-    world.begin(
-      World.setUp(accounts: accounts, funds: funds, filters: World.filters(step: 10))
-        + [.setBehaviour(SetBehaviour(version: Behaviour.batchOrders))])
+    world.begin(World.setUp(accounts: accounts, funds: funds, filters: World.filters(step: 10)))
     return world
   }
 
@@ -28,7 +26,6 @@ import Wire
   func `a batch has the replies, events and state of its single commands`(seed: UInt64) {
     var whole = Self.world(accounts: 4, funds: 40_000)
     var single = Self.world(accounts: 4, funds: 40_000)
-    if seed % 2 == 1 { (whole.exchange.activationsMax, single.exchange.activationsMax) = (1, 1) }
     var commands = RandomCommands(seed: seed)
     var open: [OrderView] = []
     var (accepted, rejected) = (0, 0)
@@ -61,7 +58,6 @@ import Wire
     seed: UInt64
   ) throws {
     var world = Self.world(accounts: 4, funds: 4_000_000)
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.repeatedCancels)))
     var commands = RandomCommands(seed: seed, clientIDs: 1_000_000_000)
     var (kept, closed) = (0, 0)
     for step in 0..<100 {
@@ -94,7 +90,6 @@ import Wire
 
   @Test func `a mass quote cancels an order whose id it repeats with other terms`() throws {
     var world = Self.world()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.repeatedCancels)))
     let same = World.limit(0, .buy, 10, at: 9_000, id: "same")
     for order in [same, World.limit(0, .buy, 10, at: 9_001, id: "changed")] { world.run(order) }
     var quote = Self.batch(0, [same, World.limit(0, .buy, 20, at: 9_001, id: "changed"), same])

@@ -11,12 +11,11 @@ import Wire
     var world = World()
     let taken = (2...CommandCodec.Limit.name).map { "c1" + String(repeating: "-", count: $0 - 2) }
     world.begin(
-      [.setBehaviour(SetBehaviour(version: Behaviour.newest))]
-        + taken.map {
-          .createAccount(
-            CreateAccount(
-              name: $0, permissions: [], limits: .standard, apiKey: $0, sealedSecret: []))
-        })
+      taken.map {
+        .createAccount(
+          CreateAccount(
+            name: $0, permissions: [], limits: .standard, apiKey: $0, sealedSecret: []))
+      })
     let account = World.account(taken.count)
     let added = world.run(.people(.addPerson(ApprovalVenue.user(1, .newAccount))))
     #expect(added == .person(UserID(1), account))

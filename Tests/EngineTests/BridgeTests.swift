@@ -1,5 +1,4 @@
-// BridgeTests: commission in the discount asset priced through a third asset (property 33), and the
-// behaviour version that enables it.
+// BridgeTests: commission in the discount asset priced through a third asset (property 33).
 // Not here: a discount asset with a direct market (PropertyRun) and the naive engine (OracleTests).
 
 import Engine
@@ -26,7 +25,7 @@ import Wire
     var violations: [String] = []
     private var number = 0
 
-    init(_ seed: UInt64, _ level: UInt32, _ bug: EngineBug?) {
+    init(_ seed: UInt64, _ bug: EngineBug?) {
       random = SeededRandom(test: seed)
       var filters = World.filters()
       filters.averagePriceMinutes = 1
@@ -37,7 +36,6 @@ import Wire
             .setDiscount(DiscountSettings(asset: World.other, factor: 75_000_000)),
             .setAccountDiscount(SetAccountDiscount(account: World.account(0), isUsed: true)),
             .setAccountDiscount(SetAccountDiscount(account: World.account(1), isUsed: true)),
-            .setBehaviour(SetBehaviour(version: level)),
           ])
       world.exchange.injector = BugInjector(bug)
     }
@@ -91,8 +89,8 @@ import Wire
     }
   }
 
-  private static func run(_ seed: UInt64, level: UInt32 = 3, _ bug: EngineBug? = nil) -> Run {
-    var run = Run(seed, level, bug)
+  private static func run(_ seed: UInt64, _ bug: EngineBug? = nil) -> Run {
+    var run = Run(seed, bug)
     for _ in 0..<400 { run.step() }
     return run
   }
@@ -110,12 +108,6 @@ import Wire
   func `an injected conversion bug is detected`(bug: EngineBug) {
     let found = (1...10).contains { !Self.run(UInt64($0), bug).violations.isEmpty }
     #expect(found, "\(bug)")
-  }
-
-  @Test func `conversion through a third asset requires behaviour version 3`() {
-    let run = Self.run(1, level: 2)
-    let (inOther, asReceived) = (run.paidInOther, run.paidAsReceived)
-    #expect(inOther == 0 && asReceived > 0)
   }
 
   @Test func `conversion tries an asset's symbols in order, including those of the discount asset`()

@@ -21,13 +21,13 @@ struct ClaimTests {
   }
 
   /// A connector pays once its claim and its report are accepted, and an operator once the mark has changed the state.
-  @Test(arguments: [Behaviour.exclusiveClaims - 1, Behaviour.exclusiveClaims], [true, false])
+  @Test(arguments: [true, false])
   func `a connector and an operator never both pay, whenever the operator marks it as sent`(
-    version: UInt32, isService: Bool
+    isService: Bool
   ) throws {
     var payers: [Int] = []
     for position in 0...2 {
-      let venue = try Venue(version: version, others: 0)
+      let venue = try Venue(others: 0)
       var (connectorPays, operatorPays) = (true, false)
       let steps = [.money(.claim(id: "approved")), Self.sent("approved", "aa")]
       for index in 0...steps.count {
@@ -39,8 +39,7 @@ struct ClaimTests {
       }
       payers.append([connectorPays, operatorPays].count { $0 })
     }
-    let before = [isService ? 1 : 2, 2, 1]
-    #expect(payers == (version < Behaviour.exclusiveClaims ? before : [1, 1, 1]))
+    #expect(payers == [1, 1, 1])
   }
 
   @Test func `an operator settles the claim of a lost connector`() throws {
@@ -71,7 +70,7 @@ struct ClaimTests {
       try connect(.money(.claim(id: "w")), venue, isService: isService)
     }
     #expect(try claim() == nil)
-    venue.world.run(.setBehaviour(SetBehaviour(version: Behaviour.exclusiveClaims)))
+    venue.world.run(World.upgrade)
     #expect(try claim() == nil)
     venue.world.run(.money(.release(id: "w", note: "")))
     #expect(try claim() == .withdrawalStateRefused)

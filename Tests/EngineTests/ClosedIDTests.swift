@@ -8,7 +8,8 @@ import Testing
 import Wire
 
 @Suite struct ClosedIDTests {
-  private static let raise = Command.setBehaviour(SetBehaviour(version: Behaviour.compactOutcomes))
+  /// The last version with a row per id.
+  private static let singleRows = Behaviour.compactOutcomes - 1
 
   /// Returns an order that closes at once, because the book is empty.
   private static func order(_ account: Int, _ number: Int64) -> Command {
@@ -28,17 +29,17 @@ import Wire
       duration: [400_000, 1_500_000, 90_000_000][Int(seed % 3)],
       perAccountMax: [1, 20, 300][Int(seed / 2 % 3)], totalMax: seed % 2 == 0 ? 500 : 35)
     // `single` stays at the old version, and `restarted` is often collected and reloaded.
-    var single = World(horizon: horizon)
-    var steady = World(horizon: horizon)
-    var restarted = World(horizon: horizon)
+    var single = World(horizon: horizon, version: Self.singleRows)
+    var steady = World(horizon: horizon, version: Self.singleRows)
+    var restarted = World(horizon: horizon, version: Self.singleRows)
     single.begin()
     steady.begin()
     restarted.begin()
     var rejected = 0
     for step in 0..<2500 {
       if step == 300 {
-        steady.begin([Self.raise])
-        restarted.begin([Self.raise])
+        steady.begin([World.upgrade])
+        restarted.begin([World.upgrade])
       }
       let account = random.chance(90) ? 0 : Int(random.pick(1...2))
       let order = Self.order(account, random.pick(1...(random.chance(30) ? 10 : 2000)))
@@ -67,9 +68,8 @@ import Wire
       totalMax: seed % 2 == 0 ? 500 : 35)
     var steady = World(horizon: horizon)
     var restarted = World(horizon: horizon)
-    let raise = Command.setBehaviour(SetBehaviour(version: Behaviour.keptClientIDs))
-    steady.begin(World.setUp() + [raise])
-    restarted.begin(World.setUp() + [raise])
+    steady.begin()
+    restarted.begin()
     var open: [String: OrderView] = [:]
     var kept = 0
     for step in 0..<3000 {
@@ -105,12 +105,13 @@ import Wire
 
   @Test func `a flood changes few rows, and a quiet account keeps only its own ids stored`() {
     var world = World(
-      horizon: ClientIDHorizon(duration: 1 << 40, perAccountMax: 300, totalMax: 100_000))
+      horizon: ClientIDHorizon(duration: 1 << 40, perAccountMax: 300, totalMax: 100_000),
+      version: Self.singleRows)
     world.begin()
     for number in 0..<100 as Range<Int64> { world.run(Self.order(0, -number - 1)) }
     _ = world.collect()
     #expect(Self.closedRows(world).count == 100)
-    world.begin([Self.raise])
+    world.begin([World.upgrade])
     var changes = 0
     for number in 0..<5000 as Range<Int64> {
       world.run(Self.order(number % 100 == 0 ? 1 : 0, number))
@@ -128,7 +129,7 @@ import Wire
 
   @Test func `a corrupt shared row is rejected or changes the hash`() throws {
     var world = World()
-    world.begin(World.setUp() + [Self.raise])
+    world.begin()
     for number in 0..<260 as Range<Int64> { world.run(Self.order(Int(number % 3), number)) }
     let hash = world.collect()
     let rows = Self.closedRows(world)

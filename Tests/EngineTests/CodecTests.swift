@@ -86,25 +86,6 @@ import Wire
       + FundsTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }
 
-  @Test func `commands that the previous release cannot decode need behaviour version 7`() {
-    var symbol = AddSymbol(
-      name: "NEW", base: "BASE", quote: "QUOTE", filters: World.filters(), makerRate: 0,
-      takerRate: 0)
-    #expect(Command.addSymbol(symbol).behaviour == 1)
-    symbol.isHalted = true
-    #expect(Command.addSymbol(symbol).behaviour == 7)
-    #expect(Command.money(.clearReversal(id: "d")).behaviour == 7)
-    var replaces = 0
-    for case .cancelReplace(var replace) in Self.orderCommands() {
-      replace.mode = .stopOnFailure
-      #expect(Command.cancelReplace(replace).behaviour == 1)
-      replace.mode = .allOrNothing
-      #expect(Command.cancelReplace(replace).behaviour == 7)
-      replaces += 1
-    }
-    #expect(replaces > 0)
-  }
-
   static func orderCommands() -> [Command] {
     let cancel = CancelOrder(
       account: World.account(0), symbol: World.first, orderID: OrderID(7),

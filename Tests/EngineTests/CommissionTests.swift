@@ -13,28 +13,22 @@ import Testing
   @Test func `removed commission rates leave nothing in memory or in rows`() throws {
     var world = World()
     world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.endedTerms)))
-    let before = world.collect()
+    // Every command adds to the audit log.
+    func state() -> [[UInt8]: [UInt8]] {
+      world.collect()
+      return world.rows.rows.filter { $0.key[0] != RowKind.trail }
+    }
+    let before = state()
     #expect(world.run(Self.terms(.ended)) == .done)
-    #expect(world.collect() == before)
+    #expect(state() == before)
     let own = Commission(standard: CommissionRates(maker: 1, taker: 2))
     #expect(world.run(Self.terms(own)) == .done)
-    #expect(world.collect() != before)
+    #expect(state() != before)
     #expect(world.run(Self.terms(.ended)) == .done)
-    #expect(world.collect() == before)
-    #expect(world.rows.hash == before)
+    #expect(state() == before)
+    #expect(world.exchange.currentCommission(World.account(0), World.first) == nil)
+    let hash = world.collect()
     let rebuilt = try Exchange(loading: world.rows, horizon: .standard)
-    #expect(rebuilt.stateHash == before)
-  }
-
-  @Test
-  func `removing commission rates is rejected below its behaviour version, as in older binaries`() {
-    var world = World()
-    world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.endedTerms - 1)))
-    world.run(Self.terms(Commission(standard: .none)))
-    let before = world.collect()
-    #expect(world.run(Self.terms(.ended)).rejection == .invalidDefinition)
-    #expect(world.collect() == before)
+    #expect(rebuilt.stateHash == hash && world.rows.hash == hash)
   }
 }

@@ -53,7 +53,6 @@ struct ConditionalRun: ~Copyable {
     {
       run(command)
     }
-    run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     world.collect()
   }
 

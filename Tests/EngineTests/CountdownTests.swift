@@ -12,7 +12,7 @@ import Wire
 @Suite struct CountdownTests {
   private static func world(orders: Int, _ bug: EngineBug? = nil) -> World {
     var world = World()
-    world.begin(World.setUp() + [.setBehaviour(SetBehaviour(version: Behaviour.newest))])
+    world.begin()
     for number in 0..<orders {
       let symbol = number % 2 == 0 ? World.first : World.second
       world.run(World.limit(0, .buy, 100, at: 10_000, id: "o\(number)", symbol: symbol))
@@ -120,8 +120,7 @@ import Wire
   }
 
   @Test
-  func `a countdown is rejected if too long, for another account, or below its behaviour version`()
-  {
+  func `a countdown is rejected if too long, or for another account`() {
     var world = Self.world(orders: 0)
     #expect(world.run(World.countdown(0, -1)).rejection == .invalidDefinition)
     #expect(
@@ -130,10 +129,5 @@ import Wire
     let other = world.run(World.countdown(0, 1), key: World.key(of: World.account(1)))
     #expect(other.rejection == .permissionMissing)
     #expect(world.run(World.countdown(0, 1), key: .admin).rejection == .permissionMissing)
-    var old = World()
-    old.begin()
-    #expect(old.run(World.countdown(0, 1)).rejection == .levelRefused)
-    old.run(.setBehaviour(SetBehaviour(version: Behaviour.sessionCountdowns - 1)))
-    #expect(old.run(World.countdown(0, 1, session: 1)).rejection == .levelRefused)
   }
 }

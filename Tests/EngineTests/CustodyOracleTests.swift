@@ -22,8 +22,6 @@ private struct NaiveCustody {
   static let creditMax: Int64 = 400
   static let networkFeeMax: Int64 = 17
 
-  /// Whether the rules of `Behaviour.custodyNotes` apply.
-  var hasNotes = false
   var discarded: Set<Int> = []
   var isScreened = false
   var entries: [Int: Entry] = [:]
@@ -60,7 +58,7 @@ private struct NaiveCustody {
         $0.state == .pending && $0.confirmations < Self.needed
           && [.held, .returning].contains($0.review)
       }
-      guard recent + amount <= Self.creditMax, !(hasNotes && mayReplace) else {
+      guard recent + amount <= Self.creditMax, !mayReplace else {
         entry.review = .held
         return
       }
@@ -95,13 +93,11 @@ private struct NaiveCustody {
     case (.release, .held), (.release, .released): entry.review = .released
     case (.merge, .held): (entry.state, entry.review) = (.credited, .released)
     case (.discard, .held):
-      if hasNotes {
-        let mayBeReplaced = entries.values.contains {
-          $0.state == .pending && [.unreviewed, .screening, .passed].contains($0.review)
-        }
-        if entry.confirmations < Self.needed, mayBeReplaced { return false }
-        discarded.insert(number)
+      let mayBeReplaced = entries.values.contains {
+        $0.state == .pending && [.unreviewed, .screening, .passed].contains($0.review)
       }
+      if entry.confirmations < Self.needed, mayBeReplaced { return false }
+      discarded.insert(number)
       return entries.removeValue(forKey: number) != nil
     case (.return, .held) where entry.confirmations >= Self.needed:
       (entry.review, entry.payment) = (.returning, .approved)
@@ -200,7 +196,7 @@ private struct NaiveCustody {
   private func begin(_ world: inout World) {
     world.begin(World.setUp(accounts: 1))
     for command in [
-      .setBehaviour(SetBehaviour(version: Behaviour.chainCustody)), Self.network(isScreened: false),
+      Self.network(isScreened: false),
       .money(.addAddresses(AddAddresses(network: Self.name, addresses: ["a1", "a2"]))),
       .money(.takeAddress(Self.account, network: Self.name)),
     ] as [Command] {
@@ -222,7 +218,7 @@ private struct NaiveCustody {
       report.isGone = !isCredited && random.chance(15)
       naive.report(number, report.confirmations, isGone: report.isGone, stamp)
       return (.money(.reportDeposit(report)), true)
-    case 30...39 where naive.hasNotes:
+    case 30...39:
       // Otherwise one dropped deposit would make the rest of the run hold everything.
       let open = naive.entries.filter { $0.value.state == .pending && $0.value.payment == nil }
       let other = open.filter { $0.value.review != .held }.keys.min()
@@ -230,7 +226,7 @@ private struct NaiveCustody {
         other.map { ($0, .hold) } ?? (open.keys.min() ?? number, .discard)
       let review = ReviewDeposit(id: Self.report(chosen).id, action: action)
       return (.money(.custody(.reviewDeposit(review))), naive.decide(action, chosen, stamp))
-    case 30...59:
+    case 40...59:
       let actions: [ReviewDeposit.Action] =
         [.hold, .hold, .return, .return] + ReviewDeposit.Action.allCases
       let action = actions[Int(random.pick(0...8))]
@@ -301,10 +297,6 @@ private struct NaiveCustody {
     let start = try free(Self.account, &world)
     for count in 0..<600 {
       world.stamp += random.pick(1...3_600) * 1_000_000
-      if count == 200, seed % 3 > 0 {
-        world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)), key: .admin)
-        naive.hasNotes = true
-      }
       let number = count / 15 + Int(random.pick(0...2))
       let feeSender = number % 4 == 0 ? .admin : FundsTests.login(&world, 1, .service)
       let (command, isAccepted) = try step(&naive, number, &random, &world)
@@ -346,7 +338,6 @@ private struct NaiveCustody {
       FundsTests.report("cd", 50, at: "a2", seen: seen)
     }
     for command in [
-      .setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)),
       .createAccount(
         CreateAccount(
           name: "sub", permissions: .trade, limits: .standard, apiKey: "k", sealedSecret: [],
@@ -466,31 +457,12 @@ private struct NaiveCustody {
     #expect(world.run(book("second", 1), key: connector).rejection == nil)
   }
 
-  @Test func `custody commands and settings are rejected below their behaviour version`() {
-    var world = World()
-    world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.chainCustody - 1)))
-    for command in [
-      Self.network(isScreened: true), .money(.custody(.takeFeeAddress(network: "N"))),
-    ] {
-      #expect(command.behaviour == Behaviour.chainCustody)
-      #expect(world.run(command, key: .admin) == .rejected(.levelRefused))
-    }
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes - 1)))
-    let removal = Command.money(.custody(.removeFinding(network: Self.name, id: "f")))
-    #expect(
-      removal.behaviour == Behaviour.custodyNotes
-        && world.run(removal, key: .admin) == .rejected(.levelRefused))
-    #expect(Command.money(.setNetwork(FundsTests.network)).behaviour == Behaviour.users)
-  }
-
   @Test
   func `wallets, bindings, findings and retired addresses are rows that the state hash covers`()
     throws
   {
     var world = World()
     begin(&world)
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)), key: .admin)
     world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
     for command in [

@@ -11,10 +11,11 @@ struct ErasureTests {
   private static let user = UserID(1)
 
   /// Returns a world with one closed customer, who has a labelled key and a sub-account.
-  private func closedCustomer(behaviour: UInt32, keepDays: UInt16 = 0) throws -> World {
-    var world = World()
+  private func closedCustomer(version: UInt32 = Behaviour.newest, keepDays: UInt16 = 0) throws
+    -> World
+  {
+    var world = World(version: version)
     world.begin(World.setUp(accounts: 1))
-    world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     var policy = UserPolicy.standard
     policy.retentionDays = keepDays
     world.run(.people(.setPolicy(policy)))
@@ -50,30 +51,30 @@ struct ErasureTests {
   }
 
   @Test func `erasure covers the keys of the account and its sub-accounts`() throws {
-    var world = try closedCustomer(behaviour: Behaviour.accountRecovery)
+    var world = try closedCustomer()
     #expect(try erasedKeys(&world) == [])
     world.run(.people(.erasePerson(Self.user)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the end of the retention period erases keys`() throws {
-    var world = try closedCustomer(behaviour: Behaviour.accountRecovery, keepDays: 1)
+    var world = try closedCustomer(keepDays: 1)
     world.stamp += 2 * User.day
     world.run(.people(UserTests.add(ShortHash(bits: 2), .newAccount)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the upgrade erases the keys of previously erased users`() throws {
-    var world = try closedCustomer(behaviour: Behaviour.users)
+    var world = try closedCustomer(version: Behaviour.users)
     world.run(.people(.erasePerson(Self.user)))
     #expect(try erasedKeys(&world) == [])
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
+    world.run(World.upgrade)
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test(arguments: [false, true])
   func `a restore erases keys at any behaviour version`(wasErased: Bool) throws {
-    var world = try closedCustomer(behaviour: Behaviour.users)
+    var world = try closedCustomer(version: Behaviour.users)
     if wasErased { world.run(.people(.erasePerson(Self.user))) }
     var events = EventBatch()
     let stamp = world.stamp
@@ -84,12 +85,10 @@ struct ErasureTests {
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
-  @Test func `a confirmed time step is encoded, and requires behaviour version 7`() throws {
+  @Test func `a confirmed time step is encoded`() throws {
     var set = SetCredentials(user: Self.user, version: 1, change: .factor(UserTests.secrets))
-    #expect(Command.people(.setCredentials(set)).behaviour == Behaviour.users)
     set.confirmedStep = 9
     let command = Command.people(.setCredentials(set))
-    #expect(command.behaviour == Behaviour.accountRecovery)
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, 1), key: .edge, timestamp: 0, deadline: .max)
     #expect(CommandCodec.roundTrips(Request(header: header, command: command)))

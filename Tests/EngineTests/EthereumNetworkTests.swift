@@ -10,12 +10,11 @@ struct EthereumNetworkTests {
   private static let mixed = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"
   private static let lower = mixed.lowercased()
   private static let name = FundsTests.network.name
-  /// The behaviour version and the address format. Only the first case has the Ethereum rules.
-  static let cases = [
-    (Behaviour.ethereum, "eip55"), (Behaviour.ethereum - 1, "eip55"), (Behaviour.ethereum, ""),
-  ]
+  /// Only the first address format has the Ethereum rules.
+  static let formats = ["eip55", ""]
 
-  private func venue(_ version: UInt32, _ format: String, isScreened: Bool = false) throws -> Venue
+  private func venue(_ format: String, isScreened: Bool = false, version: UInt32 = Behaviour.newest)
+    throws -> Venue
   {
     let venue = try Venue(version: version, others: 0)
     var network = FundsTests.network
@@ -46,9 +45,9 @@ struct EthereumNetworkTests {
     ).rejection
   }
 
-  @Test(arguments: cases)
-  func `a deposit address has one owner in any case`(version: UInt32, format: String) throws {
-    let (venue, applies) = (try venue(version, format), (version, format) == Self.cases[0])
+  @Test(arguments: formats)
+  func `a deposit address has one owner in any case`(format: String) throws {
+    let (venue, applies) = (try venue(format), format == "eip55")
     let before = venue.world.balance(1, World.base).free
     #expect(report("aa", at: Self.lower, venue)?.address == (applies ? Self.mixed : nil))
     #expect(report("aa", at: Self.mixed, venue)?.state == .credited)
@@ -58,11 +57,11 @@ struct EthereumNetworkTests {
   }
 
   @Test func `two spellings from an earlier version keep their owners`() throws {
-    let venue = try venue(Behaviour.ethereum - 1, "eip55")
+    let venue = try venue("eip55", version: Behaviour.ethereum - 1)
     venue.world.run(
       .money(.addAddresses(AddAddresses(network: Self.name, addresses: [Self.lower]))))
     venue.world.run(.money(.takeAddress(World.account(2), network: Self.name)))
-    venue.world.run(.setBehaviour(SetBehaviour(version: Behaviour.ethereum)))
+    venue.world.run(World.upgrade)
     #expect(report("aa", at: Self.mixed, venue)?.account == World.account(1))
     #expect(report("bb", at: Self.lower, venue)?.account == World.account(2))
     #expect(
@@ -70,9 +69,9 @@ struct EthereumNetworkTests {
         == World.account(1))
   }
 
-  @Test(arguments: cases)
-  func `a payee matches in any case`(version: UInt32, format: String) throws {
-    let (venue, applies) = (try venue(version, format), (version, format) == Self.cases[0])
+  @Test(arguments: formats)
+  func `a payee matches in any case`(format: String) throws {
+    let (venue, applies) = (try venue(format), format == "eip55")
     #expect(try save(Self.mixed, venue) == nil)
     #expect(try pay("HOME", venue) == .payeeUnknown)
     #expect(try pay(Self.lower, venue) == (applies ? nil : .payeeUnknown))
@@ -80,7 +79,7 @@ struct EthereumNetworkTests {
   }
 
   @Test func `a recovery cancels a withdrawal to another spelling of a new payee`() throws {
-    let venue = try venue(Behaviour.ethereum, "eip55")
+    let venue = try venue("eip55")
     #expect(try save(Self.mixed, venue) == nil && pay(Self.lower, venue) == nil)
     let open = try OpenSession(
       user: Venue.customer,
@@ -93,16 +92,16 @@ struct EthereumNetworkTests {
       })
   }
 
-  @Test(arguments: cases)
-  func `a saved zero address is not paid`(version: UInt32, format: String) throws {
-    let (venue, zero) = (try venue(version, format), "0x" + String(repeating: "0", count: 40))
+  @Test(arguments: formats)
+  func `a saved zero address is not paid`(format: String) throws {
+    let (venue, zero) = (try venue(format), "0x" + String(repeating: "0", count: 40))
     #expect(try save(zero, venue) == nil)
-    #expect(try pay(zero, venue) == ((version, format) == Self.cases[0] ? .invalidDefinition : nil))
+    #expect(try pay(zero, venue) == (format == "eip55" ? .invalidDefinition : nil))
   }
 
-  @Test(arguments: cases)
-  func `a screened deposit without a transaction is held`(version: UInt32, format: String) throws {
-    let venue = try venue(version, format, isScreened: true)
+  @Test(arguments: formats)
+  func `a screened deposit without a transaction is held`(format: String) throws {
+    let venue = try venue(format, isScreened: true)
     let states = try ["aa", Self.mixed + "-0"].map { transaction in
       let item = ScreeningItem(
         .deposit, id: try #require(report(transaction, at: Self.mixed, venue)).id)
@@ -111,12 +110,12 @@ struct EthereumNetworkTests {
           == .done)
       return report(transaction, at: Self.mixed, venue)?.state
     }
-    #expect(states == [.credited, (version, format) == Self.cases[0] ? .pending : .credited])
+    #expect(states == [.credited, format == "eip55" ? .pending : .credited])
   }
 
   @Test func `the exact step binds the fee and operators, but only once it is switched on`() throws
   {
-    let venue = try Venue(version: Behaviour.ethereum - 1, others: 0)
+    let venue = try Venue(others: 0)
     var network = FundsTests.network
     func request(_ amount: Int64, fee: Int64) -> Rejection? {
       let request = RequestWithdrawal(
@@ -125,8 +124,6 @@ struct EthereumNetworkTests {
       return venue.world.run(.requestWithdrawal(request)).rejection
     }
     network.hasExactStep = true
-    #expect(venue.world.run(.money(.setNetwork(network))).rejection == .levelRefused)
-    venue.world.run(.setBehaviour(SetBehaviour(version: Behaviour.ethereum)))
     #expect(request(11, fee: 1) == nil)
     #expect(venue.world.run(.money(.setNetwork(network))).rejection == .invalidDefinition)
     network.fee = network.step

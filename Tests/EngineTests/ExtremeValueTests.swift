@@ -48,10 +48,7 @@ import Wire
   func `auctions of extreme orders never trap`(seed: UInt64) throws {
     var random = SeededRandom(test: seed)
     var world = World()
-    world.begin(
-      World.setUp(accounts: 3, funds: 1 << 58) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.auctions))
-      ])
+    world.begin(World.setUp(accounts: 3, funds: 1 << 58))
     var trades = 0
     for _ in 0..<40 {
       let extreme = CallPeriod(begins: Self.value(&random), duration: Self.value(&random))
@@ -77,10 +74,7 @@ import Wire
   func `extreme stops on a protected market never trap`(seed: UInt64) throws {
     var random = SeededRandom(test: seed)
     var world = World()
-    world.begin(
-      World.setUp(accounts: 3, funds: 1 << 58) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.newest))
-      ])
+    world.begin(World.setUp(accounts: 3, funds: 1 << 58))
     var triggered = 0
     for step in 0..<4_000 {
       let account = World.account(Int(random.pick(0...2)))
@@ -124,7 +118,6 @@ import Wire
       conditional: ConditionalTerms(stopPrice: 10_000))
     world.begin(
       World.setUp(accounts: 1, funds: 1 << 60, makerRate: 0, takerRate: 0) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.newest)),
         World.protect(at: 10_000, band: 500),
         .placeOrder(stop),
         World.limit(0, .buy, 100, at: 10_000, id: "a"),
@@ -267,7 +260,8 @@ import Wire
           commission: Commission(
             standard: CommissionRates(maker: value(&random), taker: value(&random)),
             special: CommissionRates(buyer: value(&random)))))
-    case 14: return .setBehaviour(SetBehaviour(version: UInt32(random.pick(0...7))))
+    case 14:
+      return .setBehaviour(SetBehaviour(version: Behaviour.newest + 1 - UInt32(random.pick(0...7))))
     default:
       return .setFeatures(
         random.chance(80) ? [] : Features(rawValue: UInt32(truncatingIfNeeded: random.next())))

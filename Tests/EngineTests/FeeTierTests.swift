@@ -9,8 +9,6 @@ import Wire
 
 @Suite struct FeeTierTests {
   private static let day: Int64 = 86_400_000_000
-  private static let newest = Command.setBehaviour(SetBehaviour(version: Behaviour.feeTiers))
-  private static let paidVolume = Command.setBehaviour(SetBehaviour(version: Behaviour.paidVolume))
 
   private static func schedule(_ commands: inout RandomCommands) -> FeeSchedule {
     if commands.random.chance(8) { return .none }
@@ -33,9 +31,7 @@ import Wire
   private static func next(
     _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int, _ seed: UInt64
   ) -> Command {
-    if step == 6 { return newest }
-    if step == 150, seed % 4 > 1 { return paidVolume }
-    if step == 5 || step == 7 || commands.random.chance(1) {
+    if step == 5 || commands.random.chance(1) {
       return .setFeeSchedule(schedule(&commands))
     }
     if seed % 2 == 0, step < 5 || commands.random.chance(2) { return commands.discount(step) }
@@ -67,6 +63,8 @@ import Wire
       world.stamp += commands.pause()
       if commands.random.chance(4) { world.stamp += commands.random.pick(1...12) * Self.day / 2 }
       let command = Self.next(&commands, naive, step, seed)
+      world.passTime()
+      naive.passTime(world.stamp)
       let before = naive
       let (reply, wanted) = (world.run(command), naive.apply(command, world.stamp))
       if bug == nil {
@@ -99,7 +97,7 @@ import Wire
   private static func world(_ tiers: [FeeTier], funds: Int64 = 1_000_000_000) -> World {
     var world = World()
     let schedule = FeeSchedule(asset: World.quote, tiers: tiers)
-    world.begin(World.setUp(funds: funds) + [newest, .setFeeSchedule(schedule)])
+    world.begin(World.setUp(funds: funds) + [.setFeeSchedule(schedule)])
     return world
   }
 
@@ -117,9 +115,8 @@ import Wire
     )
     let schedule = FeeSchedule(asset: asset, tiers: [FeeTier(volume: 0, maker: 0, taker: rate)])
     var (cost, volume): (Int128, Int64) = (0, 0)
-    for command in [Self.paidVolume, .setFeeSchedule(schedule)] {
-      #expect(world.run(command) == naive.apply(command, world.stamp))
-    }
+    let command = Command.setFeeSchedule(schedule)
+    #expect(world.run(command) == naive.apply(command, world.stamp))
     for step in 0..<100 {
       let price =
         step == 0 ? fair : [10_000, 600_000, fair, 3_000_000, 900_000_000][Int(random.pick(0...4))]
@@ -156,7 +153,7 @@ import Wire
   ) throws {
     var world = Self.world([FeeTier(volume: 0, maker: maker, taker: taker)])
     world.begin([
-      Self.paidVolume, World.limit(0, .buy, 1_000_000, at: 10_000, id: "a"),
+      World.limit(0, .buy, 1_000_000, at: 10_000, id: "a"),
       World.limit(1, .sell, 1_000_000, at: 10_000, id: "b"),
     ])
     let row = try #require(world.rows.row(EngineRows.orderCounts(account: World.account(1))))
@@ -228,7 +225,7 @@ import Wire
   func `a sub-account adds no volume by trading within its main account's group`(
     group: Int64, volume: Int64
   ) throws {
-    var world = Self.world([FeeTier(volume: 0, maker: 0, taker: 0)])
+    var world = Self.world([FeeTier(volume: 0, maker: 0, taker: 1_000_000)])
     let child = CreateAccount(
       name: "child", permissions: .trade, limits: .standard, apiKey: "key3", sealedSecret: [3],
       parent: World.account(0))
@@ -272,7 +269,6 @@ import Wire
   @Test func `a volume can exceed 64 bits, and an account keeps at most 31 days of it`() throws {
     var world = Self.world(
       [FeeTier(volume: Amounts.amountMax, maker: -6, taker: 7)], funds: 1 << 59)
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.wideVolumes)))
     for number in 0..<120 {
       if number >= 40 { world.stamp += Self.day }
       let seller = number % 2

@@ -11,11 +11,9 @@ struct ForfeitTests {
   private let venue: ApprovalVenue
   private let remainders: [Remainder]
 
-  init() throws { try self.init(version: Behaviour.newest) }
-
   /// Adds a customer with a balance in the main account and one in a sub-account.
-  private init(version: UInt32) throws {
-    venue = try ApprovalVenue(version: version, others: 0)
+  init() throws {
+    venue = try ApprovalVenue(others: 0)
     venue.world.run(.people(.addPerson(ApprovalVenue.user(1, .newAccount, [], .active))))
     let main = try venue.user(Self.user).account
     venue.world.run(
@@ -75,12 +73,5 @@ struct ForfeitTests {
     }
     #expect(try venue.send(close, as: Self.user, withCode: false) == .rejected(.proofMissing))
     #expect(balances() == [3, 4])
-  }
-
-  @Test func `the command needs its behaviour version`() throws {
-    let old = try Self(version: Behaviour.forfeits - 1)
-    #expect(
-      try old.venue.send(Self.close(givingUp: old.remainders), as: Self.user)
-        == .rejected(.levelRefused))
   }
 }

@@ -165,7 +165,6 @@ struct RandomFundsCommands {
   /// engines.
   private func begin(_ world: inout World) -> NaiveFunds {
     world.begin(World.setUp(accounts: 1))
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     let roles: [Roles] = [.admin, [.risk, .treasury], .treasury, .custody, .custody]
     for (place, roles) in roles.enumerated() {
       world.run(.people(UserTests.add(ShortHash(bits: UInt128(place) + 1), .none, roles)))
@@ -205,12 +204,7 @@ struct RandomFundsCommands {
       if commands.random.chance(3) {
         world.stamp += commands.random.pick(0...26) * NaiveFunds.hour
       }
-      // The first upgrade finds the duplicate deposits that version 6 has left.
-      let version = [steps / 2: Behaviour.custodyChecks, steps * 3 / 4: Behaviour.chainCustody][
-        step]
-      let (command, user) =
-        version.map { (Command.setBehaviour(SetBehaviour(version: $0)), UInt64(0)) }
-        ?? commands.next(naive, world.stamp)
+      let (command, user) = commands.next(naive, world.stamp)
       // A locked user cannot log in.
       if naive.customers.contains(where: { $0.user.value == user && $0.isLocked }) { continue }
       let session = user == 0 ? .admin : FundsTests.login(&world, user, scope(user))

@@ -1,5 +1,5 @@
 // FundsTests: permissions for customer funds commands, and a sample of each command and row for the
-// codec, row and replay tests.
+// codec and row tests.
 //
 // Not here: business rules (Scenarios/money-*.txt) and random streams (FundsOracleTests).
 
@@ -162,20 +162,6 @@ import Wire
 
   // MARK: Tests
 
-  @Test func `funding commands are rejected below their behaviour version`() {
-    var world = World()
-    world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users - 1)))
-    let hash = world.collect()
-    for command in Self.everyCommand {
-      for key in [KeyID.admin, KeyID(1)] {
-        #expect(world.run(.money(command), key: key) == .rejected(.levelRefused))
-        #expect(world.lastEvents.isEmpty)
-      }
-    }
-    #expect(world.collect() == hash)
-  }
-
   /// Returns the indexes of the senders that may send a command, in this order: an admin, an
   /// operator with risk and treasury roles, a treasury operator, another customer, the affected
   /// customer, a connector and an account's API key.
@@ -201,7 +187,6 @@ import Wire
   @Test func `an API key withdraws only if it is IP-restricted, and cannot add payees`() throws {
     var world = World()
     world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     let (account, _) = Self.open(&world, user: 1)
     let home = try #require(AddressRange("192.0.2.7/32"))
     for (place, terms) in [KeyTerms(label: "anywhere"), KeyTerms(addresses: [home])].enumerated() {

@@ -19,7 +19,7 @@ private struct Venue: ~Copyable {
   private(set) var checker: GuaranteeChecker
   private var orders = 0
 
-  init(band: UInt32 = 500, version: UInt32 = Behaviour.protectedStops, hasLimits: Bool) {
+  init(band: UInt32 = 500, hasLimits: Bool) {
     var filters = World.filters(tick: 10, step: 10)
     if hasLimits {
       filters.rules.percentPrice = PriceBand(up: 12_000, down: 8_000)
@@ -28,10 +28,7 @@ private struct Venue: ~Copyable {
     }
     checker = GuaranteeChecker(
       band: Int64(band), maker: World.account(Self.maker), poor: World.account(Self.poor))
-    world.begin(
-      World.setUp(accounts: 5, funds: 0, filters: filters) + [
-        .setBehaviour(SetBehaviour(version: version))
-      ])
+    world.begin(World.setUp(accounts: 5, funds: 0, filters: filters))
     for account in 0..<5 {
       let (base, quote): (Int64, Int64) = account == Self.poor ? (150, 25_000) : (1 << 40, 1 << 50)
       world.begin(
@@ -127,14 +124,14 @@ private struct Attack: ~Copyable {
   private var real = Venue.start
 
   static func run(
-    seeds: Range<UInt64>, version: UInt32 = Behaviour.protectedStops, bug: EngineBug? = nil
+    seeds: Range<UInt64>, bug: EngineBug? = nil
   ) throws
     -> (violated: [Int: String], reached: Set<String>)
   {
     var (violated, reached) = ([Int: String](), Set<String>())
     for seed in seeds {
       var attack = Attack(
-        venue: Venue(band: seed % 4 == 3 ? 0 : 500, version: version, hasLimits: seed % 3 == 0),
+        venue: Venue(band: seed % 4 == 3 ? 0 : 500, hasLimits: seed % 3 == 0),
         random: SeededRandom(test: seed))
       attack.venue.world.exchange.injector = BugInjector(bug)
       if seed % 2 == 1 {
@@ -253,11 +250,6 @@ private struct Attack: ~Copyable {
       "insufficientFunds", "insufficientLiquidity", "wouldTakeLiquidity",
     ]
     #expect(expected.subtracting(reached) == [])
-  }
-
-  @Test func `the same traders break the guarantees at the version before`() throws {
-    let violated = try Attack.run(seeds: 0..<24, version: Behaviour.boundedWork).violated
-    #expect(Set([1, 2, 3, 4]).subtracting(violated.keys) == [])
   }
 
   @Test(arguments: [

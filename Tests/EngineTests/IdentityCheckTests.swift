@@ -165,17 +165,4 @@ struct IdentityCheckTests {
       #expect(try !set(user, state), "\(user) \(state)")
     }
   }
-
-  @Test func `nothing changes before the behaviour version`() throws {
-    let venue = try Venue(version: Behaviour.identityChecks - 1, others: 0, insider: .identity)
-    let reader = Command.people(.addPerson(Venue.user(9, .none, .reporting, .active)))
-    for command in [Self.require(trading: 1), reader, BankTransferTests.book("T", 50)] {
-      #expect(venue.world.run(command).rejection == .levelRefused)
-    }
-    let lock = Venue.set(Venue.customer, .state(.locked))
-    #expect(try venue.send(lock, as: Venue.insider, withCode: false).rejection != nil)
-    #expect(venue.world.run(lock).rejection == nil)
-    #expect(
-      !venue.world.lastEvents.contains { if case .customerChanged = $0 { true } else { false } })
-  }
 }

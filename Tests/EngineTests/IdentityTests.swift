@@ -18,7 +18,6 @@ struct IdentityTests {
   private func setUp(_ world: inout World, signUp: UserPolicy.SignUp = .open) -> [KeyID] {
     world.begin(World.setUp(accounts: 1))
     let sessions = UserTests.users(&world)
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.openID)))
     var policy = UserPolicy.standard
     policy.signUp = signUp
     world.run(.people(.setPolicy(policy)))
@@ -67,15 +66,6 @@ struct IdentityTests {
     #expect(loaded == hash && summed == hash)
     let row = world.rows.row(EngineRows.identityOwnerKey(identity))
     return try row.map { try EngineRows.decodeIdentityOwner(value: $0).user }
-  }
-
-  @Test func `identities need behaviour version 9`() {
-    var world = World()
-    world.begin(World.setUp(accounts: 1))
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.openID - 1)))
-    let reply = signUp(&world)
-    #expect(reply == .rejected(.levelRefused))
-    #expect(Command.people(.identity(.unlink(Self.customer))).behaviour == Behaviour.openID)
   }
 
   @Test(arguments: UserPolicy.SignUp.allCases, [User.State.active, .pending])

@@ -1,4 +1,4 @@
-// KeyTermsTests: API keys of every kind: when they are first accepted, their limits and expiry.
+// KeyTermsTests: API keys of every kind: their layouts, limits and expiry.
 
 import Engine
 import Schema
@@ -21,21 +21,14 @@ import Wire
       sealedSecret: terms.kind == .hmac ? [1] : [], terms: terms)
   }
 
-  static func world(level: UInt32 = Behaviour.publicKeys) -> World {
+  static func world() -> World {
     var world = World()
     world.begin()
-    if level > Behaviour.first { world.run(.setBehaviour(SetBehaviour(version: level))) }
     return world
   }
 
-  @Test
-  func `key terms are rejected below their behaviour version, and plain keys keep their layout`()
-    throws
-  {
-    var world = Self.world(level: Behaviour.publicKeys - 1)
-    let hash = world.collect()
-    #expect(world.run(.createKey(Self.create(Self.fullTerms))).rejection == .levelRefused)
-    #expect(world.collect() == hash)
+  @Test func `plain keys keep their row layout`() {
+    var world = Self.world()
     #expect(world.run(.createKey(Self.create(.plain))) == .key(KeyID(4)))
     world.collect()
     #expect(world.rows.row(EngineRows.keyKey(KeyID(4)))?.first == 1)
@@ -92,7 +85,7 @@ import Wire
   func `listen keys are permanently invalidated for the key that they were issued to`(
     terms: KeyTerms
   ) throws {
-    var world = Self.world(level: Behaviour.endedListenKeys)
+    var world = Self.world()
     #expect(world.run(.createKey(Self.create(terms))) == .key(KeyID(4)))
     func end(_ time: Int64, _ key: UInt64 = 4) -> Reply {
       world.run(.endListening(EndListening(until: time)), key: KeyID(key))

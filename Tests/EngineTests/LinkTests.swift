@@ -189,8 +189,7 @@ struct LinkTests {
     let venue = try Venue(version: Behaviour.revokedLinks - 1, others: 0)
     let links = try issueAll(venue, hasApprovals: false)
     #expect(links.count == 4)
-    let raise = SetBehaviour(version: Behaviour.revokedLinks)
-    for command in [.setBehaviour(raise), Venue.set(Venue.insider, .state(.closed))] {
+    for command in [World.upgrade, Venue.set(Venue.insider, .state(.closed))] {
       let reply = venue.world.run(command)
       #expect(reply == .done)
     }

@@ -14,7 +14,6 @@ import Wire
 /// Generates commands of every kind, half of them aimed at the venue's customers and money.
 private struct InsiderCommands {
   var random: SeededRandom
-  let version: UInt32
 
   /// The codec tests' samples. Nodes, not operators, choose the contents of the two reseal commands.
   private static let samples: [Command] = CodecTests.everyCommand().map { command in
@@ -27,10 +26,7 @@ private struct InsiderCommands {
   }
 
   mutating func next() -> Command {
-    let samples = Self.samples.filter {
-      version >= Behaviour.auctions || $0.behaviour < Behaviour.auctions
-    }
-    let pool = random.chance(25) ? samples : random.chance(55) ? onUsers() : fundsCommand()
+    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : fundsCommand()
     return pick(pool)
   }
 
@@ -114,18 +110,16 @@ private struct InsiderCommands {
       .setCommission(AccountCommission(account: from, symbol: World.first, commission: commission)),
       .setSymbolFilters(SetSymbolFilters(symbol: World.first, filters: World.filters())),
       .setAssetLimit(SetAssetLimit(asset: World.base, orderMax: 5)), .setExchangeLimits(.none),
-      .setFeatures([]), .setBehaviour(SetBehaviour(version: version)),
+      .setFeatures([]), World.upgrade,
     ]
-    var newer: [FundsCommand] = version >= Behaviour.withdrawalRecords ? [.payOut(named)] : []
-    if version >= Behaviour.ethereum { newer.append(.setNetwork(exact)) }
-    if version >= Behaviour.exactBankIDs {
-      network.holder = "thief"
-      var transfer = BankTransfer(
-        account: from, asset: World.base, amount: 10, network: network.name, transaction: id)
-      transfer.output = 1
-      newer += [.setNetwork(network), .bookTransfer(transfer)]
-    }
-    return (funds + newer).map { .money($0) } + others
+    network.holder = "thief"
+    var transfer = BankTransfer(
+      account: from, asset: World.base, amount: 10, network: network.name, transaction: id)
+    transfer.output = 1
+    let variants: [FundsCommand] = [
+      .payOut(named), .setNetwork(exact), .setNetwork(network), .bookTransfer(transfer),
+    ]
+    return (funds + variants).map { .money($0) } + others
   }
 
   /// Returns a customer's account, one that the insider may have opened, or the fee account.
@@ -218,10 +212,11 @@ private struct BreachChecker {
 
 @Suite struct LoneOperatorTests {
   /// Runs one attack of less than 24 hours. Returns the first command that caused each kind of breach.
-  private func breaches(seed: UInt64, version: UInt32) throws -> [String: String] {
-    var commands = InsiderCommands(random: SeededRandom(test: seed), version: version)
+  private func breaches(seed: UInt64, bug: EngineBug? = nil) throws -> [String: String] {
+    var commands = InsiderCommands(random: SeededRandom(test: seed))
     let roles: Roles = seed % 4 != 0 ? .staff : commands.pick([.admin, .treasury, .risk, .support])
-    let venue = try ApprovalVenue(version: version, insider: roles)
+    let venue = try ApprovalVenue(insider: roles)
+    venue.world.exchange.injector = BugInjector(bug)
     let judge = BreachChecker(before: venue.world.rows.rows)
     var (users, keys, proposals) = ([ApprovalVenue.insider], [KeyID.admin], [UInt64]())
     var found: [String: String] = [:]
@@ -260,21 +255,21 @@ private struct BreachChecker {
   func `a single operator cannot credit or redirect funds, or access an account`(seed: UInt64)
     throws
   {
-    let found = try breaches(seed: seed, version: Behaviour.newest)
+    let found = try breaches(seed: seed)
     #expect(found.isEmpty, "\(found)")
   }
 
-  @Test func `the same attacks succeed under the rules of version 6`() throws {
+  @Test func `the same attacks succeed if approvals are skipped`() throws {
     var missing: Set = ["balance", "key", "sub-account", "withdrawal", "closed", "second operator"]
     for seed in 1...16 as ClosedRange<UInt64> where !missing.isEmpty {
-      missing.subtract(try breaches(seed: seed, version: Behaviour.users).keys)
+      missing.subtract(try breaches(seed: seed, bug: .approvalSkipped).keys)
     }
     #expect(missing.isEmpty, "\(missing)")
   }
 
   /// Fails when a command is added to the codec without a sample in `CodecTests.everyCommand`.
   @Test func `the insider sends every kind of command that the codec decodes`() throws {
-    var commands = InsiderCommands(random: SeededRandom(test: 1), version: Behaviour.newest)
+    var commands = InsiderCommands(random: SeededRandom(test: 1))
     let proof = Proof(version: 1, factor: .password)
     let proven = Command.proven(ProvenCommand(proof: proof, command: .people(.useSession)))
     var (sent, families) = (Set<[UInt16]>(), Set<UInt16>())

@@ -11,15 +11,14 @@ private struct MarketRun: ~Copyable {
   private static let limits = OrderLimits(per10Seconds: 1_000, perDay: 1_000_000)
   /// The reasons for which an accepted order may fail on activation. All depend on the market or on the account.
   private static let marketReasons: Set<Rejection> = [
-    .filterPercentPrice, .filterPercentPriceBySide, .insufficientBalance, .wouldTakeImmediately,
-    .wouldTriggerImmediately, .liquidityTooLowForPeg, .auctionSelfTrade,
+    .insufficientBalance, .wouldTakeImmediately, .liquidityTooLowForPeg, .auctionSelfTrade,
   ]
 
   private var world = World(horizon: OracleTests.horizon)
   private var naive = NaiveExchange(horizon: OracleTests.horizon)
   private var commands: RandomCommands
   private let (seed, bug): (UInt64, EngineBug?)
-  /// Whether the run reaches `Behaviour.protectedStops`, with the orders and calls that earlier versions have left.
+  /// Whether operators also protect markets and move their anchors.
   private let protects: Bool
   private var clock = SeededRandom(test: 0)
   /// The situations that the run has reached.
@@ -35,7 +34,6 @@ private struct MarketRun: ~Copyable {
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
     naive.mirror(world.rows, limits: Self.limits)
-    naive.activationsMax = seed % 5 == 0 && !protects ? 1 : Exchange.activationsPerCommandMax
     (commands.symbols, commands.position) = (3, funds)
   }
 
@@ -45,12 +43,12 @@ private struct MarketRun: ~Copyable {
       if step % 37 == 0 { try reload(place) }
       try pass(commands.pause(), place)
       // A longer pause is an outage, after which no call ends.
-      for _ in 0..<(naive.protectsStops && clock.chance(4) ? 31 : 0) { try pass(4_000_000, place) }
+      for _ in 0..<(clock.chance(4) ? 31 : 0) { try pass(4_000_000, place) }
       let command = next(step)
       let before = naive
       let (hash, reply) = (world.collect(), world.run(command))
       try #require(reply == naive.apply(command, world.stamp), "\(place): \(command)")
-      if let reason = reply.rejection, naive.activationsRun == 0 {
+      if let reason = reply.rejection {
         reached.insert("\(reason)")
         try #require(world.lastEvents.isEmpty && world.collect() == hash, "\(place)")
       }
@@ -72,20 +70,8 @@ private struct MarketRun: ~Copyable {
 
   private mutating func next(_ step: Int) -> Command {
     if step < 5 { return commands.discount(step) }
-    // Some runs begin with orders and delistings from the version before.
-    if step == 5 || step == 100 {
-      return .setBehaviour(
-        SetBehaviour(version: Behaviour.auctions - (step == 5 && seed % 2 == 1 ? 1 : 0)))
-    }
-    // The naive engine has no budget, so it must not have a limit of activations either.
-    if protects, step == 250 {
-      return .setBehaviour(SetBehaviour(version: Behaviour.protectedStops))
-    }
     if protects, commands.random.chance(2) { return commands.protection() }
     if protects, seed % 4 == 2, let command = withdrawalBehindStop(step) { return command }
-    if step == 500, naive.activationsMax > 1, !protects {
-      return .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
-    }
     let symbols = naive.symbols.map(\.info)
     for symbol in symbols where symbol.status != .trading && commands.random.chance(10) {
       return commands.reopening(symbol, world.stamp)
@@ -111,7 +97,6 @@ private struct MarketRun: ~Copyable {
   private mutating func reload(_ place: String) throws {
     let (hash, deadline) = (world.collect(), world.exchange.nextDeadline)
     world.exchange = try Exchange(loading: world.rows, horizon: OracleTests.horizon)
-    world.exchange.activationsMax = naive.activationsMax
     world.exchange.injector = BugInjector(bug)
     let isSame = world.exchange.stateHash == hash && world.exchange.nextDeadline == deadline
     try #require(isSame, "\(place)")
@@ -145,10 +130,7 @@ private struct MarketRun: ~Copyable {
       }
       note(old, new, events)
     }
-    // The version before accepted pegged stop orders that could never execute.
-    let reasons = naive.symbols.flatMap(\.disarmedBy).filter {
-      $0 != .pegPriceNotAllowed || seed % 2 == 0
-    }
+    let reasons = naive.symbols.flatMap(\.disarmedBy)
     try #require(Self.marketReasons.isSuperset(of: reasons), "\(place)")
   }
 
@@ -201,11 +183,8 @@ private struct MarketRun: ~Copyable {
       "finer", "coarser", "triggered outside the filters", "delisted order", "delisted list",
       "auctionOrderRefused",
       "auctionSelfTrade", "auctionRequired", "marketStateRefused", "invalidDefinition",
-      "levelRefused",
     ]
-    for seed in part * 100..<part * 100
-      + 25
-    {
+    for seed in part * 100..<part * 100 + 25 {
       var run = MarketRun(seed: seed)
       try run.run()
       missing.subtract(run.reached)

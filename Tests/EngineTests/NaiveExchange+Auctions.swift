@@ -14,16 +14,12 @@ extension NaiveSymbol {
   }
   var hasCalledStops: Bool { orders.contains { $0.state == .called && $0.view.type.isParked } }
 
-  /// Tries every limit price, or from version 20 every tick, against every order. `rule` is the step that left one
-  /// price.
+  /// Tries every tick against every order. `rule` is the step that left one price.
   func clearing(_ stamp: Int64) -> (result: AuctionIndication, rule: String) {
     let all = orders.filter { $0.state == .book || $0.state == .called }
-    var prices = Set(all.map(\.view.price)).sorted()
-    if isAtVersion20, let low = all.filter({ $0.view.side == .sell }).map(\.view.price).min(),
-      let high = all.filter({ $0.view.side == .buy }).map(\.view.price).max()
-    {
-      prices = Array(stride(from: low, through: high, by: Int(tick)))
-    }
+    let low = all.filter { $0.view.side == .sell }.map(\.view.price).min() ?? .max
+    let high = all.filter { $0.view.side == .buy }.map(\.view.price).max() ?? 0
+    let prices = stride(from: low, through: high, by: Int(tick))
     var found = prices.map { price in
       let demand = all.filter { $0.view.side == .buy && $0.view.price >= price }.map(\.left).reduce(
         0, +)
@@ -41,13 +37,13 @@ extension NaiveSymbol {
     let least = found.map { abs($0.surplus) }.min()
     found = found.filter { abs($0.surplus) == least }
     if found.count == 1 { return (found[0], "surplus") }
-    if !isAtVersion20 || !isInVolatilityCall && (anchor == nil || pricedTrades.isEmpty) {
+    if !isInVolatilityCall, anchor == nil || pricedTrades.isEmpty {
       if found.allSatisfy({ $0.surplus > 0 }) { return (found[found.count - 1], "buying") }
       if found.allSatisfy({ $0.surplus < 0 }) { return (found[0], "selling") }
     }
     var (target, rule) = (info.schedule.auction?.reference ?? 0, "reference")
     if let price = anchor?.price, price > 0 { (target, rule) = (price, "anchor") }
-    if isAtVersion20, target == 0 {
+    if target == 0 {
       (target, rule) = ((found[0].price + found[found.count - 1].price) / 2, "midpoint")
     }
     found.sort { (abs($0.price - target), $0.price) < (abs($1.price - target), $1.price) }
@@ -62,7 +58,7 @@ extension NaiveExchange {
     switch symbols[s].info.status {
     case .trading: return
     case .auction:
-      if protectsStops, order?.type.isParked == true { return }
+      if order?.type.isParked == true { return }
       guard let order, order.type == .limit, order.timeInForce == .gtc,
         order.conditional.peg == .none
       else {
@@ -73,7 +69,7 @@ extension NaiveExchange {
   }
 
   private mutating func set(_ s: Int, _ status: SymbolStatus, _ call: CallAuction? = nil) {
-    if settings.behaviour >= 17, symbols[s].info.status == .break, status != .break,
+    if symbols[s].info.status == .break, status != .break,
       symbols[s].orders.isEmpty
     {
       symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
@@ -102,7 +98,6 @@ extension NaiveExchange {
 
   mutating func apply(_ start: StartAuction, _ stamp: Int64) throws(Rejection) -> Reply {
     let (s, period) = (Int(start.symbol.value) - 1, start.period)
-    if settings.behaviour < 17 { throw .levelRefused }
     if period.begins > stamp, [.trading, .auction].contains(symbols[s].info.status) {
       throw .marketStateRefused
     }
@@ -124,7 +119,6 @@ extension NaiveExchange {
 
   mutating func apply(_ command: DelistSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
     let s = Int(command.symbol.value) - 1
-    if settings.behaviour < 17 { throw .levelRefused }
     symbols[s].info.schedule.delistsAt = command.time ?? 0
     guard let time = command.time, time <= stamp else { return .done }
     defer { delist(s, stamp) }
@@ -166,7 +160,7 @@ extension NaiveExchange {
   private mutating func advanceCall(_ s: Int, _ stamp: Int64) {
     let isAfterOutage = stamp - symbols[s].indicatedAt > 5_000_000
     symbols[s].indicatedAt = stamp
-    guard protectsStops, let call = symbols[s].info.schedule.auction else { return }
+    guard let call = symbols[s].info.schedule.auction else { return }
     if isAfterOutage {
       symbols[s].info.schedule.auction?.ends = max(
         call.ends, stamp + min(30_000_000, call.ends - call.begins))
@@ -208,21 +202,10 @@ extension NaiveExchange {
     lock(view.id, s, 1)
   }
 
-  /// Narrows a plan to the volatility band.
-  func applyBand(_ plan: inout NaivePlan, _ s: Int, _ stamp: Int64) {
-    let width = symbols[s].info.filters.rules.volatilityBand
-    guard width > 0, !protectsStops, stamp >= symbols[s].info.schedule.bandResumesAt,
-      let reference = averagePrice(s, stamp),
-      reference > 0
-    else { return }
-    plan.halt = (Int64(reference), plan.range)
-    plan.range = band(PriceBand(up: 10_000 + width, down: 10_000 - width), s, stamp)
-  }
-
   /// Halts the market if the band alone prevents the order's next fill.
   mutating func halts(_ view: OrderView, _ plan: NaivePlan, _ s: Int, _ stamp: Int64) -> Bool {
-    guard let halt = plan.halt, view.timeInForce != .fok, view.status != .expiredInMatch,
-      let next = symbols[s].queue(view.side.opposite).first?.view, halt.within.contains(next.price),
+    guard plan.centre != nil, view.timeInForce != .fok, view.status != .expiredInMatch,
+      let next = symbols[s].queue(view.side.opposite).first?.view,
       plan.mode == .none || !isSelf(view.account, next.account)
     else { return false }
     beginHalt(plan, s, stamp)
@@ -232,7 +215,7 @@ extension NaiveExchange {
   mutating func beginHalt(_ plan: NaivePlan, _ s: Int, _ stamp: Int64) {
     let call = CallAuction(
       cause: .volatility, begins: stamp, ends: stamp + 120_000_000,
-      reference: plan.halt?.reference ?? 0)
+      reference: plan.centre ?? 0)
     set(s, .auction, call)
     symbols[s].indicatedAt = stamp
   }
@@ -243,24 +226,14 @@ extension NaiveExchange {
       call.ends == uncross.ends,
       stamp >= call.ends
     else { throw .marketStateRefused }
-    let (price, width) = (
-      symbols[s].clearing(stamp).result.price, symbols[s].info.filters.rules.volatilityBand
-    )
-    var isOutside =
-      call.cause == .volatility
-      && abs(price - call.reference) * 10_000 > 2 * Int64(width) * call.reference
-    if let anchor = symbols[s].anchor {
-      isOutside =
-        symbols[s].collar(anchor.extensions, around: anchor.price)?.contains(price) == false
-    }
-    if call.cause != .operator, price > 0, width > 0, isOutside {
+    let price = symbols[s].clearing(stamp).result.price
+    if call.cause != .operator, price > 0, let anchor = symbols[s].anchor,
+      symbols[s].collar(anchor.extensions, around: anchor.price)?.contains(price) == false
+    {
       (call.cause, call.ends) = (.extendedVolatility, stamp + 120_000_000)
       set(s, .auction, call)
       symbols[s].anchor?.extensions += 1
       return .done
-    }
-    if call.cause != .operator, !protectsStops {
-      symbols[s].info.schedule.bandResumesAt = stamp + 300_000_000
     }
     if price > 0 {
       symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade

@@ -5,7 +5,6 @@ import Schema
 
 extension NaiveExchange {
   mutating func apply(_ batch: BatchOrders, _ stamp: Int64) -> Reply {
-    if settings.behaviour < 8 { return .rejected(.levelRefused) }
     var (replies, all) = ([Reply](), [Event]())
     for item in batch.items {
       replies.append(apply(item, stamp))

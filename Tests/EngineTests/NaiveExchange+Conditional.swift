@@ -191,7 +191,7 @@ extension NaiveExchange {
     let last = symbols[s].pricedTrades.last?.price ?? 0
     plan.state = stop > 0 ? .waiting : .following
     if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
-      guard isActivating, protectsStops else { throw .wouldTriggerImmediately }
+      guard isActivating else { throw .wouldTriggerImmediately }
       plan.state = order.conditional.trailingDelta > 0 ? .following : .fired
     }
     if plan.state == .following { plan.extreme = last }
@@ -279,15 +279,12 @@ extension NaiveExchange {
   mutating func runActivations(_ s: Int, _ stamp: Int64) {
     let reported = (fills, preventions)
     checkTriggers(s, stamp)
-    while let next = symbols[s].activations.firstIndex(where: { mayRun($0, s) }),
-      activationsRun < activationsMax
-    {
-      activationsRun += 1
+    while let next = symbols[s].activations.firstIndex(where: { mayRun($0, s) }) {
       switch symbols[s].activations.remove(at: next) {
       case .order(let id):
         lock(id, s, -1)
         symbols[s].orders[symbols[s].index(of: id)].state = .pending
-        if protectsStops { runStop(id, s, stamp) } else { start(id, isTriggered: true, s, stamp) }
+        runStop(id, s, stamp)
       case .list(let id): placePending(id, stamp)
       }
       checkTriggers(s, stamp)
@@ -330,20 +327,18 @@ extension NaiveExchange {
       conditional: conditional)
   }
 
-  func replan(_ id: OrderID, isTriggered: Bool, _ s: Int, _ stamp: Int64) throws(Rejection)
+  func replan(_ id: OrderID, _ s: Int, _ stamp: Int64) throws(Rejection)
     -> NaivePlan
   {
-    let order = remainderCommand(id, isTriggered: isTriggered, s)
+    let order = remainderCommand(id, isTriggered: false, s)
     var others = self
     others.isActivating = true
-    if settings.behaviour >= 17 {
-      // Only the rules that depend on the market price remain.
-      let old = symbols[s].info.filters
-      var kept = World.filters()
-      (kept.averagePriceMinutes, kept.rules) = (old.averagePriceMinutes, old.rules)
-      (kept.rules.icebergParts, kept.rules.maxPosition, kept.rules.trailing) = (0, 0, .none)
-      (others.symbols[s].info.filters, others.orderMax) = (kept, [:])
-    }
+    // Only the rules that depend on the market price remain.
+    let old = symbols[s].info.filters
+    var kept = World.filters()
+    (kept.averagePriceMinutes, kept.rules) = (old.averagePriceMinutes, old.rules)
+    (kept.rules.icebergParts, kept.rules.maxPosition, kept.rules.trailing) = (0, 0, .none)
+    (others.symbols[s].info.filters, others.orderMax) = (kept, [:])
     try others.checkTerms(order, s, stamp)
     let partner = partner(symbols[s].orders[symbols[s].index(of: id)].view)
     others.symbols[s].orders.removeAll { $0.view.id == id || $0.view.id == partner }
@@ -351,10 +346,10 @@ extension NaiveExchange {
     return try others.plan(order, s, stamp)
   }
 
-  /// Enters an order that holds no funds into the market.
-  mutating func start(_ id: OrderID, isTriggered: Bool, _ s: Int, _ stamp: Int64) {
+  /// Enters a pending leg that holds no funds into the market.
+  mutating func start(_ id: OrderID, _ s: Int, _ stamp: Int64) {
     do throws(Rejection) {
-      begin(id, try replan(id, isTriggered: isTriggered, s, stamp), s, stamp)
+      begin(id, try replan(id, s, stamp), s, stamp)
     } catch {
       reject(id, error, s, stamp)
     }
@@ -373,7 +368,7 @@ extension NaiveExchange {
 
   /// Values a pegged order that waits at the average price.
   func checkWaitingPeg(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) {
-    guard settings.behaviour >= 17, order.conditional.peg != .none else { return }
+    guard order.conditional.peg != .none else { return }
     if order.conditional.peg == .primary, order.type != .limitMaker, order.timeInForce != .gtc {
       throw .pegPriceNotAllowed
     }
@@ -387,7 +382,7 @@ extension NaiveExchange {
 
   mutating func reject(_ id: OrderID, _ reason: Rejection, _ s: Int, _ stamp: Int64) {
     // An amendment or self-trade prevention can leave less than one step of proceeds to sell.
-    if settings.behaviour >= 17, symbols[s].orders[symbols[s].index(of: id)].left > 0 {
+    if symbols[s].orders[symbols[s].index(of: id)].left > 0 {
       symbols[s].disarmedBy.insert(reason)
     }
     var view = symbols[s].orders[symbols[s].index(of: id)].view
@@ -397,7 +392,7 @@ extension NaiveExchange {
       .priceTimesQuantityZero: .insufficientFunds, .wouldTakeImmediately: .wouldTakeLiquidity,
       .auctionSelfTrade: .wouldTakeLiquidity, .liquidityTooLowForPeg: .insufficientLiquidity,
     ]
-    view.expiryReason = protectsStops ? reasons[reason] ?? .rejected : .rejected
+    view.expiryReason = reasons[reason] ?? .rejected
     view.updatedAt = stamp
     finish(view, s, stamp)
   }

@@ -119,7 +119,6 @@ extension NaiveExchange {
     for (other, amount) in amounts {
       if let fee = direct(rate, other, amount, to: asset, stamp) { return fee }
     }
-    guard settings.behaviour >= 3 else { return nil }
     for (other, amount) in amounts {
       for (place, symbol) in symbols.enumerated() where symbol.info.base == other {
         guard let price = usablePrice(place, stamp) else { continue }
@@ -145,11 +144,11 @@ extension NaiveExchange {
   /// Returns the average price, unless the market averages over minutes and has not traded for more
   /// than a day.
   private func usablePrice(_ market: Int, _ stamp: Int64) -> Int128? {
-    if settings.behaviour >= 17, symbols[market].info.status == .break { return nil }
+    if symbols[market].info.status == .break { return nil }
     guard let price = averagePrice(market, stamp), price > 0, let last = symbols[market].trades.last
     else { return nil }
     let minutes = stamp / 60_000_000 - last.stamp / 60_000_000
     let isReported = symbols[market].info.filters.averagePriceMinutes > 0
-    return settings.behaviour >= 3 && isReported && minutes > 24 * 60 ? nil : price
+    return isReported && minutes > 24 * 60 ? nil : price
   }
 }

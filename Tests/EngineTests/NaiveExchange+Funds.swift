@@ -70,20 +70,15 @@ extension NaiveExchange {
 
   /// Applies a withdrawal state change requested by the operator.
   mutating func transition(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
-    let hasUsers = settings.behaviour >= 6
-    var afterApproval: [WithdrawalState] = [.sent, .failed]
-    if hasUsers { afterApproval.append(.cancelled) }
-    if settings.behaviour >= 7 { afterApproval.append(.rejected) }
     let moves: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],
-      .approved: afterApproval,
+      .approved: [.sent, .failed, .cancelled, .rejected],
       .sent: [.confirmed, .failed],
     ]
     guard var withdrawal = withdrawals[move.id] else { throw .withdrawalUnknown }
     let isClosed = moves[withdrawal.state] == nil
     if withdrawal.account != move.account, !isClosed { throw .withdrawalUnknown }
     if withdrawal.state == move.state {
-      guard hasUsers else { return .done }
       guard move.state == .sent, move.note != "", move.note != withdrawal.transaction else {
         return .withdrawal(
           WithdrawalResult(
@@ -104,12 +99,8 @@ extension NaiveExchange {
     }
     withdrawal.state = move.state
     withdrawal.updatedAt = stamp
-    if settings.behaviour < 4 || move.note != ""
-      || (settings.behaviour >= 11 && move.state == .sent)
-    {
-      withdrawal.note = move.note
-    }
-    if hasUsers, move.state == .sent { withdrawal.transaction = move.note }
+    if move.note != "" || move.state == .sent { withdrawal.note = move.note }
+    if move.state == .sent { withdrawal.transaction = move.note }
     withdrawals[move.id] = withdrawal
     let all = Int128(withdrawal.amount) + Int128(withdrawal.fee)
     switch move.state {

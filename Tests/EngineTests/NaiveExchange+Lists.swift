@@ -38,7 +38,7 @@ extension NaiveExchange {
     var plans: [NaivePlan?] = [try checkAdmission(list.legs[0], s, stamp)]
     if list.kind == .oco { plans.append(try checkAdmission(list.legs[1], s, stamp)) }
     while plans.count < list.legs.count { plans.append(nil) }
-    if settings.behaviour >= 17, list.kind != .oco { try checkPending(list, s, stamp) }
+    if list.kind != .oco { try checkPending(list, s, stamp) }
     return execute(list, plans, s, stamp)
   }
 
@@ -217,7 +217,7 @@ extension NaiveExchange {
     else { return }
     let name = NaiveName(account: view.account, asset: symbols[s].info.base)
     let pays =
-      settings.behaviour >= 5 && !isOwn && balances[name, default: NaiveBalance()].free >= bought
+      !isOwn && balances[name, default: NaiveBalance()].free >= bought
     let kept = pays ? bought : bought - fee
     balances[name, default: NaiveBalance()].free -= kept
     balances[name, default: NaiveBalance()].locked += kept
@@ -239,7 +239,7 @@ extension NaiveExchange {
     lists[l].waits = false
     let ids = lists[l].open
     if lists[l].kind.passesProceeds {
-      let quantity = sellable(proceeds, ids, s)
+      let quantity = proceeds - proceeds % Int128(symbols[s].info.filters.stepSize)
       for id in ids {
         let at = symbols[s].index(of: id)
         symbols[s].orders[at].left = quantity
@@ -247,31 +247,16 @@ extension NaiveExchange {
       }
     }
     reduceToFunds(ids, s, stamp)
-    if ids.count == 1 { return start(ids[0], isTriggered: false, s, stamp) }
+    if ids.count == 1 { return start(ids[0], s, stamp) }
     // Both legs are planned before either is open.
-    var results = ids.map { id in
-      Result { () throws(Rejection) in try replan(id, isTriggered: false, s, stamp) }
+    let results = ids.map { id in
+      Result { () throws(Rejection) in try replan(id, s, stamp) }
     }
     let failure = results.first { (try? $0.get()) == nil }
-    if let failure, !protectsStops { results = [failure, failure] }
     lists[l].isPair = failure == nil
     for case (let id, .failure(let reason)) in zip(ids, results) { reject(id, reason, s, stamp) }
     for case (let id, .success(let plan)) in zip(ids, results) { begin(id, plan, s, stamp) }
     if failure == nil { lockPair(lists[l], 1) }
-  }
-
-  // Returns the largest quantity that every leg may sell: a multiple of the lot size, and of the
-  // market lot size if a leg sells at market.
-  private func sellable(_ proceeds: Int128, _ ids: [OrderID], _ s: Int) -> Int128 {
-    let f = symbols[s].info.filters
-    let isMarket = ids.contains { symbols[s].orders[symbols[s].index(of: $0)].view.type.isMarket }
-    if settings.behaviour >= 17 { return proceeds / Int128(f.stepSize) * Int128(f.stepSize) }
-    var quantity = proceeds
-    if f.maxQuantity > 0 { quantity = min(quantity, Int128(f.maxQuantity)) }
-    if isMarket, f.marketMaxQuantity > 0 { quantity = min(quantity, Int128(f.marketMaxQuantity)) }
-    quantity -= quantity % Int128(f.stepSize)
-    if isMarket, f.marketStepSize > 0 { quantity -= quantity % Int128(f.marketStepSize) }
-    return quantity
   }
 
   /// Returns the other leg of an open order's pair, if the pair is untouched. That leg may still be
@@ -331,7 +316,6 @@ extension NaiveExchange {
     if settings.disabledFeatures.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
     if replace.mode == .allOrNothing {
-      if settings.behaviour < 7 { throw .levelRefused }
       if replace.overLimit == .cancelOnly { throw .combinationNotSupported }
       // `apply` undoes the cancel if the new order is rejected.
       let wasTaken = isReserved(order, stamp)
@@ -355,7 +339,7 @@ extension NaiveExchange {
     }
     var result = Replaced(cancel: .failed(.orderUnknown), order: .notAttempted)
     let keepsID =
-      settings.behaviour >= 23 && replace.mode == .stopOnFailure
+      replace.mode == .stopOnFailure
       && symbols[s].orders.contains {
         $0.view.id == replace.cancel.orderID && $0.view.clientOrderID == order.clientOrderID
       }
@@ -368,12 +352,11 @@ extension NaiveExchange {
       result.cancel = .failed(error)
       if replace.mode == .stopOnFailure {
         if over == nil { counted[order.account, default: []].append((stamp, 1)) }
-        if let over, settings.behaviour >= 5 { result.order = .failed(over) }
+        if let over { result.order = .failed(over) }
         return result
       }
     }
-    let followsVersion7 = isCancelled && settings.behaviour >= 7
-    if followsVersion7, over == nil, wasTaken, horizon.duration > 0 || isReserved(order, stamp) {
+    if isCancelled, over == nil, wasTaken, horizon.duration > 0 || isReserved(order, stamp) {
       throw .duplicateClientOrderID
     }
     let before = self
@@ -383,7 +366,7 @@ extension NaiveExchange {
     } catch {
       self = before
       result.order = .failed(error)
-      if followsVersion7 {
+      if isCancelled {
         events.append(.orderRejected(rejectedView(order, s, stamp), reason: error))
       }
     }
@@ -480,7 +463,7 @@ extension NaiveExchange {
     {
       throw .filterMarketLotSize
     }
-    let usesAverage = isMarket || view.price == 0 && settings.behaviour >= 17
+    let usesAverage = isMarket || view.price == 0
     guard let price = usesAverage ? averagePrice(s, stamp) : Int128(view.price),
       usesAverage || price > 0
     else { return }

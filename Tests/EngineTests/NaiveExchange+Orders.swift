@@ -14,8 +14,8 @@ struct NaivePlan {
   var need: Int128 = 0
   var mode = SelfTradePrevention.none
   var range: NaiveRange
-  /// Set if `range` is the volatility band: the reference price, and the execution range.
-  var halt: (reference: Int64, within: NaiveRange)?
+  /// The middle of `range`, if that is the volatility band.
+  var centre: Int64?
   var state = NaiveState.book
   var holdPrice: Int64 = 0
   var extreme: Int64 = 0
@@ -83,7 +83,6 @@ extension NaiveExchange {
     if order.quoteOrderQuantity > 0, order.side == .buy {
       plan.need = Int128(order.quoteOrderQuantity)
     }
-    applyBand(&plan, s, stamp)
     if order.type == .limit, order.timeInForce == .fok {
       plan.killed = !isFillable(order.account, order.side, plan, s)
     }
@@ -103,7 +102,7 @@ extension NaiveExchange {
       updatedAt: stamp, workingAt: plan?.state == .book || plan?.state == .called ? stamp : -1,
       makerRate: rates.maker,
       takerRate: rates.taker, strategyID: order.strategyID, strategyType: order.strategyType)
-    if order.quoteOrderQuantity > 0, settings.behaviour >= 7, let plan {
+    if order.quoteOrderQuantity > 0, let plan {
       view.quantity = Int64(plan.quantity)
     }
     view.extras.discount = discountTerms(order.account, order.side, info, stamp)
@@ -136,7 +135,7 @@ extension NaiveExchange {
     let rests = view.type == .limitMaker || (view.type.hasLimit && view.timeInForce == .gtc)
     if left > 0, rests, !isOutOfRange, view.status != .expiredInMatch { return rest(view, left, s) }
     let joins = rests && ownCrossed(view.account, view.side, plan.price, plan.mode, s).isEmpty
-    if left > 0, isOutOfRange, joins || !protectsStops, halts(view, plan, s, stamp), joins {
+    if left > 0, isOutOfRange, joins, halts(view, plan, s, stamp) {
       return join(view, left, s)
     }
     if view.status != .filled, view.status != .expiredInMatch {
@@ -174,7 +173,7 @@ extension NaiveExchange {
     guard let high = recent.map(\.price).max() else { return Int128(last.price) }
     let average =
       recent.map(\.quote).reduce(0, +) * symbols[s].unit / recent.map(\.base).reduce(0, +)
-    return recent.startIndex < symbols[s].olderTrades ? average : min(average, Int128(high))
+    return min(average, Int128(high))
   }
 
   func checkCounts(

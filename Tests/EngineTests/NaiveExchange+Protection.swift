@@ -1,4 +1,4 @@
-// The naive engine's anchors, triggered stops and rounding, from behaviour version 20 on.
+// The naive engine's anchors, triggered stops and rounding.
 
 import Engine
 import Schema
@@ -29,7 +29,7 @@ extension NaiveSymbol {
 
   func isLossy(_ price: Int64, _ quantity: Int128) -> Bool {
     let exact = Int128(price) * quantity
-    return isAtVersion20 && exact / unit * unit * 1_000 < exact * 998
+    return exact / unit * unit * 1_000 < exact * 998
   }
 
   func quote(_ price: Int64, _ quantity: Int128, completesOnlyBuy: Bool) -> Int128 {
@@ -53,8 +53,6 @@ extension NaiveSymbol {
 }
 
 extension NaiveExchange {
-  var protectsStops: Bool { settings.behaviour >= 20 }
-
   func free(_ view: OrderView) -> Int128 { balances[held(view)]?.free ?? 0 }
 
   // MARK: Anchors
@@ -63,9 +61,7 @@ extension NaiveExchange {
   mutating func watchAnchors(_ stamp: Int64) {
     for s in symbols.indices {
       let symbol = symbols[s]
-      symbols[s].isAtVersion20 = protectsStops
-      if !protectsStops { symbols[s].olderTrades = symbol.trades.count }
-      if symbol.width == 0 || !protectsStops {
+      if symbol.width == 0 {
         symbols[s].anchor = nil
       } else if symbol.anchor == nil {
         let call = symbol.info.status == .auction ? symbol.info.schedule.auction : nil
@@ -116,7 +112,6 @@ extension NaiveExchange {
 
   mutating func apply(_ command: ProtectSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
     let (s, new) = (Int(command.symbol.value) - 1, command.protection)
-    if !protectsStops { throw .levelRefused }
     var filters = symbols[s].info.filters
     (filters.rules.volatilityBand, filters.rules.maxAlgoOrders) = (
       new.volatilityBand, new.maxAlgoOrders
@@ -156,7 +151,7 @@ extension NaiveExchange {
       low: Self.ceilDivide(Int128(centre) * (10_000 - symbol.width), 10_000 * symbol.tick)
         * symbol.tick,
       high: Int128(centre) * (10_000 + symbol.width) / (10_000 * symbol.tick) * symbol.tick)
-    plan.halt = (centre, NaiveRange(low: 0, high: .max))
+    plan.centre = centre
     return plan
   }
 
@@ -296,7 +291,7 @@ extension NaiveExchange {
   /// Reduces the pending legs of a list to what its owner can fund for its stop.
   mutating func reduceToFunds(_ ids: [OrderID], _ s: Int, _ stamp: Int64) {
     let stops = ids.map { symbols[s].orders[symbols[s].index(of: $0)] }.filter(\.view.type.isParked)
-    guard protectsStops, let first = stops.first else { return }
+    guard let first = stops.first else { return }
     let prices = stops.map { holdPrice(remainderCommand($0.view.id, isTriggered: false, s), s) }
     let price = first.view.side == .buy ? prices.max() ?? 0 : Int64(symbols[s].unit)
     let quantity = symbols[s].affordable(free(first.view), at: price)

@@ -1,5 +1,4 @@
-// The naive engine's price bands, position limits, exchange-wide limits, feature switches and
-// behaviour versions.
+// The naive engine's price bands, position limits, exchange-wide limits and feature switches.
 
 import Engine
 import Schema
@@ -23,9 +22,6 @@ extension NaiveExchange {
     case .setDiscount, .setSymbolDiscount, .setAccountDiscount:
       return try applyDiscount(command)
     case .setFeatures(let features): settings.disabledFeatures = features
-    case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 24 else { throw .levelRefused }
-      settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }
     return .done
@@ -33,7 +29,6 @@ extension NaiveExchange {
 
   private func check(_ new: SymbolFilters, _ symbol: NaiveSymbol) throws(Rejection) {
     let (old, band) = (symbol.info.filters, new.rules.volatilityBand)
-    if band > 0, settings.behaviour < 17 { throw .levelRefused }
     if new.rules.maxPosition < 0 { throw .invalidDefinition }
     for range in [new.rules.executionBid, new.rules.executionAsk] where band > 0 {
       if (1...10_000 + band).contains(range.up) || range.down >= 10_000 - band {
@@ -42,10 +37,7 @@ extension NaiveExchange {
     }
     for (from, to) in [(old.tickSize, new.tickSize), (old.stepSize, new.stepSize)] where from != to
     {
-      guard
-        settings.behaviour < 17
-          ? symbol.nextOrder == 1 : symbol.orders.isEmpty || from.isMultiple(of: to)
-      else {
+      guard symbol.orders.isEmpty || from.isMultiple(of: to) else {
         throw .invalidDefinition
       }
     }
@@ -109,7 +101,7 @@ extension NaiveExchange {
 
   func checkPercent(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) {
     let rules = symbols[s].info.filters.rules
-    if isWidened(to: order.price, s) || isActivating && protectsStops { return }
+    if isWidened(to: order.price, s) || isActivating { return }
     if !band(rules.percentPrice, s, stamp).contains(order.price) { throw .filterPercentPrice }
     let own = order.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
     if !band(own, s, stamp).contains(order.price) { throw .filterPercentPriceBySide }

@@ -8,8 +8,7 @@ struct NaiveTiers {
   var schedule = FeeSchedule.none
   var asset = AssetID(0)
   var trades: [(account: AccountID, day: Int64, value: Int128)] = []
-  /// Each symbol's number of trades below version 11, and its allowance for trades at an inflated price.
-  var tradesBefore: [Int: Int] = [:]
+  /// Each symbol's allowance for trades at an inflated price.
   var allowances: [Int: (amount: Int128, day: Int64)] = [:]
 }
 
@@ -17,7 +16,6 @@ extension NaiveExchange {
   private static let day: Int64 = 86_400_000_000
 
   mutating func apply(schedule: FeeSchedule) throws(Rejection) -> Reply {
-    guard settings.behaviour >= 9 else { throw .levelRefused }
     for tier in schedule.tiers where schedule.tiers.contains(where: { $0.taker < -tier.maker }) {
       throw .invalidDefinition
     }
@@ -57,19 +55,17 @@ extension NaiveExchange {
       ![a, mains[0]].contains(where: { isSelf($0, b) || isSelf($0, mains[1]) }),
       var value = value(100_000_000, in: tiers.asset, quantity, quote, s, stamp)
     else { return }
-    if settings.behaviour >= 11 {
-      let kept = [
-        (fees.taker.amount + min(0, fees.maker.amount), fees.taker.asset),
-        (fees.maker.amount, fees.maker.asset),
-      ]
-      .filter { $0.0 > 0 }
-      guard !kept.isEmpty else { return }
-      let isOfQuote = self.value(100_000_000, in: tiers.asset, 0, 1 << 40, s, stamp) != 0
-      let other = isOfQuote ? symbols[s].info.base : symbols[s].info.quote
-      value = limited(
-        value, price, isOfQuote: isOfQuote, isPaid: kept.contains { $0.1 != other }, s,
-        stamp / Self.day)
-    }
+    let kept = [
+      (fees.taker.amount + min(0, fees.maker.amount), fees.taker.asset),
+      (fees.maker.amount, fees.maker.asset),
+    ]
+    .filter { $0.0 > 0 }
+    guard !kept.isEmpty else { return }
+    let isOfQuote = self.value(100_000_000, in: tiers.asset, 0, 1 << 40, s, stamp) != 0
+    let other = isOfQuote ? symbols[s].info.base : symbols[s].info.quote
+    value = limited(
+      value, price, isOfQuote: isOfQuote, isPaid: kept.contains { $0.1 != other }, s,
+      stamp / Self.day)
     for main in mains { tiers.trades.append((main, stamp / Self.day, value)) }
   }
 
@@ -77,7 +73,7 @@ extension NaiveExchange {
     _ value: Int128, _ price: Int128, isOfQuote: Bool, isPaid: Bool, _ s: Int, _ today: Int64
   ) -> Int128 {
     let prices =
-      symbols[s].trades.dropFirst(max(0, (tiers.tradesBefore[s] ?? 0) - 1)).map { Int128($0.price) }
+      symbols[s].trades.map { Int128($0.price) }
       + [price]
     let old = tiers.allowances[s] ?? (0, today)
     var allowance = old.amount

@@ -28,7 +28,7 @@ extension NaiveExchange {
         trade(&view, &left, maker, price, plan.exhaustedBook || plan.unfunded > 0, s, stamp)
       }
     }
-    if view.executed > 0, symbols[s].anchor?.price == 0 { setAnchor(s, plan.halt?.reference ?? 0) }
+    if view.executed > 0, symbols[s].anchor?.price == 0 { setAnchor(s, plan.centre ?? 0) }
   }
 
   private mutating func trade(
@@ -42,11 +42,9 @@ extension NaiveExchange {
     let quote = symbols[s].quote(
       price, quantity, completesOnlyBuy: quantity == buys && quantity < sells)
     let before = hold(maker.view, maker.left)
-    if settings.behaviour >= 2 {
-      if view.executed == 0 { counted[view.account, default: []].append((stamp, -1)) }
-      if maker.view.executed == 0 {
-        counted[maker.view.account, default: []].append((stamp, -5))
-      }
+    if view.executed == 0 { counted[view.account, default: []].append((stamp, -1)) }
+    if maker.view.executed == 0 {
+      counted[maker.view.account, default: []].append((stamp, -5))
     }
     left -= quantity
     maker.left -= quantity
@@ -55,9 +53,6 @@ extension NaiveExchange {
       var side = isMaker ? maker.view : view
       side.executed += Int64(quantity)
       side.executedQuote += Int64(quote)
-      if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
-        side.quantity = side.executed + side.extras.prevented
-      }
       let isDone = isMaker ? maker.left == 0 : left == 0 && !exhaustedBook
       side.status = isDone ? .filled : .partiallyFilled
       side.updatedAt = stamp
@@ -68,7 +63,6 @@ extension NaiveExchange {
     let id = TradeID(symbols[s].nextTrade)
     symbols[s].nextTrade += 1
     symbols[s].trades.append((stamp, price, quantity, quote))
-    if settings.behaviour < 11 { tiers.tradesBefore[s] = symbols[s].trades.count }
     symbols[s].uncheckedPrices.append(price)
     events.append(
       .trade(
@@ -140,9 +134,6 @@ extension NaiveExchange {
       var side = isMaker ? maker.view : view
       side.extras.prevented += Int64(loss)
       side.extras.preventedMatch = id
-      if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
-        side.quantity = side.executed + side.extras.prevented
-      }
       if isMaker ? maker.left == 0 : left + plan.unfunded == 0 { side.status = .expiredInMatch }
       side.updatedAt = stamp
       if isMaker { maker.view = side } else { view = side }

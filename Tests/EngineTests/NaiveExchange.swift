@@ -1,4 +1,4 @@
-// NaiveExchange: a simple reference implementation of the engine's rules, used as a test oracle.
+// NaiveExchange: a simple reference implementation of the engine's newest rules, used as a test oracle.
 //
 // It follows the specification, not the engine's code. It searches arrays linearly, keeps amounts
 // in Int128, and finds changes by comparing copies of the state.
@@ -57,13 +57,10 @@ struct NaiveSymbol {
   /// Trade prices not yet checked against waiting orders.
   var uncheckedPrices: [Int64] = []
   var activations: [NaiveActivation] = []
-  /// The reasons for which accepted orders failed on activation, from version 17 on.
+  /// The reasons for which accepted orders failed on activation.
   var disarmedBy: Set<Rejection> = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
   var anchor: NaiveAnchor?
-  var isAtVersion20 = false
-  /// The number of trades from before that version, whose highest price is not stored.
-  var olderTrades = 0
   /// The time of the running call's last indication, and whether the next entry ends the call without an auction.
   var indicatedAt: Int64 = 0
   var endsEarly = false
@@ -176,9 +173,6 @@ struct NaiveExchange {
   var lists: [NaiveList] = []
   var nextList: Int64 = 1
   var countdowns: [NaiveCountdown] = []
-  /// The number of activations that the current command has run.
-  var activationsRun = 0
-  var activationsMax = Exchange.activationsPerCommandMax
   /// Whether the checks are those of an accepted order.
   var isActivating = false
   /// The fills of the current order.
@@ -192,8 +186,6 @@ struct NaiveExchange {
 
   mutating func apply(_ command: Command, _ stamp: Int64) -> Reply {
     events = []
-    activationsRun = 0
-    if let symbol = command.placedSymbol { runActivations(Int(symbol.value) - 1, stamp) }
     let before = self
     defer { watchAnchors(stamp) }
     do {
@@ -206,7 +198,7 @@ struct NaiveExchange {
       case .placeOrderList(let list): return .listPlaced(try place(list, stamp))
       case .cancelOrderList(let cancel): return .cancelledList(try self.cancel(cancel, stamp))
       case .batchOrders(let batch): return apply(batch, stamp)
-      case .setCountdown(let set): return try count(down: set, stamp)
+      case .setCountdown(let set): return count(down: set, stamp)
       case .setTradeGroup(let set):
         groups[set.account] = set.group
         return .done
@@ -298,8 +290,7 @@ struct NaiveExchange {
 
   private mutating func count(
     down set: SetCountdown, _ stamp: Int64
-  ) throws(Rejection) -> Reply {
-    if settings.behaviour < 5 { throw .levelRefused }
+  ) -> Reply {
     countdowns.removeAll {
       ($0.account, $0.symbol, $0.session) == (set.account, set.symbol, set.session)
     }
@@ -315,7 +306,6 @@ struct NaiveExchange {
   /// Applies an empty entry, which cancels the orders of accounts whose countdown expired.
   mutating func passTime(_ stamp: Int64) {
     events = []
-    activationsRun = 0
     for s in symbols.indices { moveAnchor(s, stamp) }
     for s in symbols.indices where symbols[s].endsEarly { reopen(s) }
     runSchedules(stamp)
@@ -336,8 +326,8 @@ struct NaiveExchange {
         _ = endAll(of: countdown.account, s, World.text("countdown"), stamp)
       }
     }
-    if protectsStops { explainCountdowns() }
-    for s in symbols.indices where protectsStops { runActivations(s, stamp) }
+    explainCountdowns()
+    for s in symbols.indices { runActivations(s, stamp) }
     watchAnchors(stamp)
   }
 
@@ -406,17 +396,5 @@ struct NaiveExchange {
         $0.account == account && $0.symbol == symbol && $0.text == text
           && stamp - $0.at < horizon.duration
       }
-  }
-}
-
-extension Command {
-  /// The symbol on which the command places orders.
-  var placedSymbol: SymbolID? {
-    switch self {
-    case .placeOrder(let order): order.symbol
-    case .placeOrderList(let list): list.symbol
-    case .cancelReplace(let replace): replace.order.symbol
-    default: nil
-    }
   }
 }

@@ -33,7 +33,6 @@ struct NaiveFunds {
   var addresses: [DepositAddress] = []
   var reversals: [DepositReversal] = []
   var newAddressHours: Int64 = 24
-  var behaviour: UInt32 = 6
 
   init(_ customers: [Customer]) { self.customers = customers }
 
@@ -98,12 +97,10 @@ struct NaiveFunds {
       return .stock(UInt32(addresses.count { $0.account == .operator }))
     case .money(.takeAddress(let account, _)): return try take(account)
     case .money(.reportDeposit(let report)):
-      return behaviour >= 7 ? try reportAnySpelling(report, stamp) : try self.report(report, stamp)
+      return try reportAnySpelling(report, stamp)
     case .money(.clearReversal(let id, _)):
-      try check(behaviour >= 7, or: .levelRefused)
       try check(reversals.contains { $0.id == id }, or: .reversalUnknown)
       for at in reversals.indices where reversals[at].id == id { reversals[at].isCleared = true }
-    case .setBehaviour(let set): behaviour = set.version
     default: throw Rejected(reason: .permissionMissing)
     }
     return .done
@@ -118,7 +115,7 @@ struct NaiveFunds {
     case .heldUntil(let time): customers[at].heldUntil = time
     case .state(let state):
       // Both a lock and an unlock remove recent payees.
-      if behaviour >= 7, customers[at].isLocked != (state == .locked) {
+      if customers[at].isLocked != (state == .locked) {
         let account = customers[at].account
         payees.removeAll { $0.account == account && $0.usableFrom > stamp - 7 * 24 * Self.hour }
       }
@@ -263,7 +260,7 @@ struct NaiveFunds {
     }
     let ways: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],
-      .approved: [.sent, .failed, .cancelled] + (behaviour >= 7 ? [.rejected] : []),
+      .approved: [.sent, .failed, .cancelled, .rejected],
       .sending: [.sent, .failed], .sent: [.confirmed, .failed],
     ]
     try check(ways[old.state, default: []].contains(move.state), or: .withdrawalStateRefused)
@@ -271,8 +268,11 @@ struct NaiveFunds {
       try check(old.connector != .nobody, or: .withdrawalStateRefused)
       try check(old.connector == user, or: .claimedByOther)
       try check(old.state == .sending || move.state == .confirmed, or: .withdrawalStateRefused)
+    } else if old.state == .sending, move.state == .sent {
+      // An operator settles a connector's claim only by naming its transaction.
+      try check(move.note != "", or: .claimedByOther)
     }
-    if move.note != "" || (behaviour >= 11 && move.state == .sent) {
+    if move.note != "" || move.state == .sent {
       withdrawals[place].note = move.note
     }
     if move.state == .sent { withdrawals[place].transaction = move.note }
@@ -447,7 +447,7 @@ struct NaiveFunds {
         review(place, stamp)
       }
     }
-    guard behaviour >= 8, status != .unconfirmed else { return }
+    guard status != .unconfirmed else { return }
     for at in networks.indices { networks[at].takesWithdrawals = false }
     for owner in customers where owner.account == deposit.account && !owner.isLocked {
       _ = change(SetUser(user: owner.user, change: .state(.locked)), stamp)

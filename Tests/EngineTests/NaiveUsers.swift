@@ -31,7 +31,6 @@ struct NaiveUsers {
   /// The number of audit records.
   var records: UInt64 = 0
   var accounts: [AccountID]
-  var behaviour = Behaviour.users
   /// The account of each active key that can withdraw.
   var withdrawalKeys: [AccountID] = []
   var links: [(identity: ShortHash, owner: IdentityOwner, linkedAt: Int64)] = []
@@ -128,7 +127,7 @@ struct NaiveUsers {
       let isService = user.roles == .custody || user.roles == .identity
       try check(!permit.roles.isDisjoint(with: user.roles))
       try check(isProven || isService || !permit.code)
-      if behaviour >= Behaviour.strictApprovals { try checkStrictRoles(command, user) }
+      try checkStrictRoles(command, user)
     }
   }
 
@@ -239,7 +238,6 @@ struct NaiveUsers {
 
   /// Revokes withdrawal keys and removes a suspect identity. Each change gets an audit record.
   private mutating func recover(_ at: Int, _ stamp: Int64, isReset: Bool = false) {
-    guard behaviour >= Behaviour.accountRecovery else { return }
     if let link = link(of: users[at].id), users[at].hasPassword {
       let time = links[link].linkedAt
       if isReset || time != users[at].createdAt && stamp - time < 168 * Self.hour {
@@ -325,9 +323,7 @@ struct NaiveUsers {
       erased.isWatched = users[at].isWatched
       users[at] = erased
       links.removeAll { $0.owner.user == id }
-      if behaviour >= Behaviour.accountRecovery {
-        withdrawalKeys.removeAll { $0 == erased.account }
-      }
+      withdrawalKeys.removeAll { $0 == erased.account }
     case .setPolicy(let new):
       if new.requiresUsers, new != policy {
         try check(
@@ -352,7 +348,6 @@ struct NaiveUsers {
   private mutating func execute(
     identity command: IdentityCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws -> Reply {
-    try check(behaviour >= Behaviour.openID)
     switch command {
     case .signUp(let user, let new):
       try check(policy.signUp == .open || policy.signUp == .approval && user.state == .pending)
@@ -470,7 +465,6 @@ struct NaiveUsers {
     try check(actor == nil || actor == at)
     let old = users[at]
     try check([.active, .pending, .invited].contains(old.state) && set.version == old.version)
-    try check(set.confirmedStep == 0 || behaviour >= Behaviour.accountRecovery)
     users[at].version += 1
     defer { users[at].lastStep = max(users[at].lastStep, set.confirmedStep) }
     switch set.change {
@@ -558,7 +552,7 @@ struct NaiveUsers {
     case .factorEnds(let ends):
       try check(!ends || (old.hasFactor && !isOwn))
       let isGone =
-        behaviour >= Behaviour.passkeys && old.hasFactor && (1...stamp).contains(old.factorEnds)
+        old.hasFactor && (1...stamp).contains(old.factorEnds)
       try check(ends || !isGone)
       users[at].factorEnds = isGone ? stamp : ends ? stamp + 24 * Self.hour : 0
       if ends { hold(at, 96, stamp) }

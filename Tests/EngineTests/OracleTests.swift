@@ -32,7 +32,7 @@ import Wire
   }
 
   @Test(arguments: seeds(61...90))
-  func `the engine agrees with the naive engine on bands, positions, features and versions`(
+  func `the engine agrees with the naive engine on bands, positions and features`(
     seed: UInt64
   ) throws {
     var filters = World.filters(step: 10)
@@ -79,8 +79,6 @@ import Wire
   struct Coverage {
     var amendedPairs = 0
     var shrunkIcebergs = 0
-    var leftActivations = 0
-    var rejectedAfterActivations = 0
     var silentOrders = 0
     /// The batches in which some orders succeeded and others failed.
     var mixedBatches = 0
@@ -89,11 +87,7 @@ import Wire
   }
 
   @Test(arguments: seeds(301...304))
-  func
-    `the engine agrees with the naive engine on amended legs and on activations that are left over`(
-      part: UInt64
-    ) throws
-  {
+  func `the engine agrees with the naive engine on amended legs`(part: UInt64) throws {
     var reached = Coverage()
     for seed in (part * 10)..<(part * 10 + 10) {
       var filters = seed % 3 == 0 ? Self.filters : World.filters(step: 10)
@@ -102,12 +96,10 @@ import Wire
       try compare(
         seed, filters: filters, funds: 40_000, horizon: Self.horizon,
         limits: OrderLimits(per10Seconds: 1_000, perDay: 1_000_000), withSettings: seed % 2 == 0,
-        withDiscounts: false, withConditionals: true, withAmendments: true,
-        activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
+        withDiscounts: false, withConditionals: true, withAmendments: true, &reached)
     }
     #expect(
-      reached.amendedPairs > 0 && reached.shrunkIcebergs > 0 && reached.leftActivations > 0
-        && reached.rejectedAfterActivations > 0, "\(reached)")
+      reached.amendedPairs > 0 && reached.shrunkIcebergs > 0, "\(reached)")
   }
 
   @Test(arguments: seeds(51...53))
@@ -122,10 +114,10 @@ import Wire
         horizon: seed % 4 == 0 ? unretained : Self.horizon,
         limits: OrderLimits(per10Seconds: 60, perDay: 1_000_000), withSettings: seed % 2 == 0,
         withDiscounts: false, withConditionals: true, withAmendments: false, withReplaces: true,
-        activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
+        &reached)
     }
     let expected: Set = [
-      "order", "list", "levelRefused", "insufficientBalance", "duplicateClientOrderID",
+      "order", "list", "insufficientBalance", "duplicateClientOrderID",
       "wouldTakeImmediately", "wouldTriggerImmediately", "liquidityTooLowForPeg",
     ]
     #expect(expected.subtracting(reached.replaces) == [])
@@ -138,8 +130,7 @@ import Wire
       seed, filters: World.filters(step: 10), funds: seed % 3 == 0 ? 3_000 : 40_000,
       horizon: Self.horizon, limits: OrderLimits(per10Seconds: 60, perDay: 1_000_000),
       withSettings: true, withDiscounts: false, withConditionals: true,
-      withAmendments: false, withBatches: true,
-      activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
+      withAmendments: false, withBatches: true, &reached)
     #expect(reached.mixedBatches > 0)
   }
 
@@ -153,8 +144,7 @@ import Wire
     try compare(
       seed, filters: filters, funds: funds, horizon: horizon, limits: limits,
       withSettings: withSettings, withDiscounts: withDiscounts, withConditionals: withConditionals,
-      withAmendments: false, withCountdowns: withCountdowns,
-      activations: Exchange.activationsPerCommandMax, &reached)
+      withAmendments: false, withCountdowns: withCountdowns, &reached)
     #expect(reached.silentOrders > 0 || !withCountdowns)
   }
 
@@ -162,15 +152,13 @@ import Wire
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits, withSettings: Bool, withDiscounts: Bool, withConditionals: Bool,
     withAmendments: Bool, withCountdowns: Bool = false, withReplaces: Bool = false,
-    withBatches: Bool = false, activations: Int, _ reached: inout Coverage
+    withBatches: Bool = false, _ reached: inout Coverage
   ) throws {
     var world = World(horizon: horizon)
     world.begin(World.setUp(accounts: 4, funds: funds, filters: filters, limits: limits))
     if withDiscounts { world.begin(World.bridge(accounts: 4, funds: funds, filters: filters)) }
     var naive = NaiveExchange(horizon: horizon)
     naive.mirror(world.rows, limits: limits)
-    world.exchange.activationsMax = activations
-    naive.activationsMax = activations
     var commands = RandomCommands(seed: seed)
     commands.symbols = withDiscounts ? 3 : 2
     commands.position = funds
@@ -180,15 +168,15 @@ import Wire
     // Extend a quiet stream until it has produced enough trades.
     for step in 0..<2_000 {
       if step >= 500, trades > enough { break }
-      // The behaviour version rises mid-stream, and trading sometimes pauses for a day or two.
+      // Trading sometimes pauses for a day or two.
       if withDiscounts, commands.random.chance(1) {
         world.stamp += commands.random.pick(1_430...2_900) * 60_000_000
       }
       let command =
-        withCountdowns && (step == 0 || commands.random.chance(6))
-        ? commands.countdown(step)
-        : (withReplaces ? replacement(&commands, naive, step) : nil)
-          ?? (withBatches ? batch(&commands, naive, step) : nil)
+        withCountdowns && commands.random.chance(6)
+        ? commands.countdown()
+        : (withReplaces ? replacement(&commands, naive) : nil)
+          ?? (withBatches ? batch(&commands, naive) : nil)
           ?? next(
             &commands, naive, step, withSettings: withSettings, withDiscounts: withDiscounts,
             withConditionals: withConditionals, withAmendments: withAmendments)
@@ -199,9 +187,7 @@ import Wire
       let reply = world.run(command)
       let wanted = naive.apply(command, world.stamp)
       #expect(reply == wanted, "seed \(seed) step \(step): \(command)")
-      if reply.rejection != nil, naive.activationsRun > 0 {
-        reached.rejectedAfterActivations += 1
-      } else if reply.rejection != nil {
+      if reply.rejection != nil {
         #expect(world.lastEvents.isEmpty)
         #expect(world.collect() == hash, "seed \(seed) step \(step): a rejection changed state")
       }
@@ -218,7 +204,6 @@ import Wire
         // A replica loaded from rows must behave like one that never stopped.
         let hash = world.collect()
         world.exchange = try Exchange(loading: world.rows, horizon: horizon)
-        world.exchange.activationsMax = activations
         #expect(world.exchange.stateHash == hash, "seed \(seed) step \(step)")
       }
       if reply != wanted || !broken.isEmpty { return }
@@ -241,17 +226,15 @@ import Wire
   }
 
   private func replacement(
-    _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int
+    _ commands: inout RandomCommands, _ naive: NaiveExchange
   ) -> Command? {
-    if step == 40 { return .setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)) }
     let open = naive.symbols.flatMap { $0.orders.map { $0.view } }
     return !open.isEmpty && commands.random.chance(30) ? commands.replacement(of: open) : nil
   }
 
   private func batch(
-    _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int
+    _ commands: inout RandomCommands, _ naive: NaiveExchange
   ) -> Command? {
-    if step == 40 { return .setBehaviour(SetBehaviour(version: Behaviour.batchOrders)) }
     guard commands.random.chance(20) else { return nil }
     return .batchOrders(commands.batch(of: naive.symbols.flatMap { $0.orders.map { $0.view } }))
   }
@@ -260,7 +243,6 @@ import Wire
     _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int, withSettings: Bool,
     withDiscounts: Bool, withConditionals: Bool, withAmendments: Bool
   ) -> Command {
-    if withDiscounts, step == 100 { return .setBehaviour(SetBehaviour(version: Behaviour.newest)) }
     let open = withAmendments ? naive.symbols.flatMap { $0.orders.map { $0.view } } : []
     if !open.isEmpty, commands.random.chance(12) { return commands.amendment(of: open) }
     if withDiscounts, step < 5 || commands.random.chance(8) { return commands.discount(step) }
@@ -334,7 +316,6 @@ extension OracleTests.Coverage {
     if case .batch(_, let orders) = reply, Set(orders.map { $0.rejection == nil }).count == 2 {
       mixedBatches += 1
     }
-    if naive.symbols.contains(where: { !$0.activations.isEmpty }) { leftActivations += 1 }
     for case .orderAmended(let amendment) in events {
       let view = amendment.order
       if view.status == .pendingNew, naive.partner(view) != nil { amendedPairs += 1 }

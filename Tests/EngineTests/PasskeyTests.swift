@@ -21,11 +21,10 @@ struct PasskeyTests {
     var uses: UInt64 = 0
     let operatorSession: KeyID
 
-    init(behaviour: UInt32 = Behaviour.passkeys) {
+    init() {
       world.begin(World.setUp(accounts: 1))
       let sessions = UserTests.users(&world)
       (operatorSession, session) = (sessions[0], sessions[3])
-      world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     }
 
     /// Returns the user after reloading the exchange from its rows.
@@ -130,15 +129,7 @@ struct PasskeyTests {
     }
   }
 
-  @Test func `passkeys need behaviour version 14`() throws {
-    var customer = Customer(behaviour: Behaviour.passkeys - 1)
-    let rejection = try customer.addPasskey()
-    #expect(rejection != nil)
-    _ = try customer.reloaded()
-  }
-
-  @Test func `a passkey records user verification from behaviour version 15, and keeps it`() throws
-  {
+  @Test func `a passkey records user verification, and keeps it`() throws {
     var customer = Customer()
     try customer.addPasskey()
     try customer.addPasskey()
@@ -150,9 +141,6 @@ struct PasskeyTests {
       if rejection == nil { customer.uses += 1 }
       return rejection
     }
-    let early = try logIn(isVerified: true)
-    #expect(early == .levelRefused)
-    customer.world.run(.setBehaviour(SetBehaviour(version: Behaviour.verifiedPasskeys)))
     for (isVerified, isRecorded) in [(false, false), (true, true), (false, true)] {
       let rejection = try logIn(isVerified: isVerified)
       _ = try customer.reloaded()

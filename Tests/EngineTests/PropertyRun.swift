@@ -54,7 +54,6 @@ struct PropertyRun: ~Copyable {
       world.run(command)
       watch(command)
     }
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     let tier = FeeTier(volume: 0, maker: -1_000_000, taker: 3_000_000)
     world.run(
       .setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier], symbols: [World.first])))

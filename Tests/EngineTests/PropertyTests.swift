@@ -1,5 +1,5 @@
 // PropertyTests: properties that hold after every random command, each with an injected bug that
-// violates it. Also covers snapshots, quarantine and behaviour versions.
+// violates it. Also covers snapshots and quarantine.
 
 import Engine
 import Schema
@@ -134,31 +134,5 @@ import Wire
       hashes.insert(world.collect())
     }
     #expect(hashes.count == 1)
-  }
-
-  @Test(arguments: seeds(1...5))
-  func `a behaviour version takes effect at its log index and not before`(seed: UInt64) {
-    var old = World()
-    var new = World()
-    for command in World.setUp(accounts: 4, funds: 60_000) {
-      old.run(command)
-      new.run(command)
-    }
-    var commands = RandomCommands(seed: seed)
-    var differed = false
-    for step in 0..<400 {
-      if step == 200 { new.run(.setBehaviour(SetBehaviour(version: Behaviour.loweredCounts))) }
-      old.stamp += commands.pause()
-      new.stamp = old.stamp
-      let command = commands.next()
-      let replies = (old.run(command), new.run(command))
-      if step < 200 {
-        #expect(replies.0 == replies.1, "seed \(seed) step \(step)")
-        #expect(old.collect() == new.collect(), "seed \(seed) step \(step)")
-      } else if replies.0 != replies.1 {
-        differed = true
-      }
-    }
-    #expect(differed, "seed \(seed): the level changed nothing")
   }
 }

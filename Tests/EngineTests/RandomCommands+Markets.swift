@@ -39,7 +39,7 @@ extension RandomCommands {
       return .setTradeGroup(
         SetTradeGroup(account: account(), group: TradeGroupID(random.pick(1...2))))
     case 31: return movement()
-    case 32: return countdown(1)
+    case 32: return countdown()
     case 33...34:
       return .setAssetLimit(
         SetAssetLimit(asset: random.chance(50) ? World.base : World.quote, orderMax: 0))

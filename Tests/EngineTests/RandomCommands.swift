@@ -57,8 +57,7 @@ struct RandomCommands {
 
   /// Returns an operator's change to an exchange, asset or account setting, or to one of `symbols`.
   mutating func setting(_ symbols: [SymbolInfo]) -> Command {
-    switch random.pick(1...12) {
-    case 11...12: return commission()
+    switch random.pick(1...11) {
     case 1...6:
       let symbol = symbols[Int(random.pick(0...1))]
       var filters = symbol.filters
@@ -77,7 +76,7 @@ struct RandomCommands {
     case 9:
       return .setFeatures(
         random.chance(70) ? [] : random.chance(50) ? .marketOrders : [.limitOrders, .stopOrders])
-    default: return .setBehaviour(SetBehaviour(version: UInt32(random.pick(1...5))))
+    default: return commission()
     }
   }
 
@@ -236,8 +235,7 @@ struct RandomCommands {
   }
 
   /// Returns a heartbeat that sets or clears an account's countdown.
-  mutating func countdown(_ step: Int) -> Command {
-    if step == 0 { return .setBehaviour(SetBehaviour(version: Behaviour.newest)) }
+  mutating func countdown() -> Command {
     let (account, duration) = (
       Int(random.pick(0...3)), random.chance(20) ? 0 : random.pick(1...30_000_000)
     )

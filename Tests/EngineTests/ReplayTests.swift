@@ -35,7 +35,7 @@ import Wire
 
   /// Applies a log and returns its lines with the hashes that this build computes.
   static func replay(_ lines: [Line], _ bug: EngineBug?) throws -> [Line] {
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: StateTests.horizon, version: Behaviour.first)
     world.exchange.injector = BugInjector(bug)
     return try lines.map { line in
       switch line {
@@ -74,6 +74,24 @@ import Wire
     }
   }
 
+  @Test(arguments: try ReplayCase.all())
+  func `a stored case stays consistent if it is upgraded on the way`(stored: ReplayCase) throws {
+    for (version, _) in stored.recorded where version < Behaviour.newest {
+      var replica = try CaseReplica.empty(testing: version, first: stored.steps.first)
+      for (position, step) in stored.steps.enumerated() {
+        if position == stored.steps.count * 3 / 4 {
+          replica.version = Behaviour.newest
+          try replica.apply(.raise)
+        }
+        try replica.apply(step)
+      }
+      let (hash, broken) = (replica.exchange.stateHash, replica.exchange.checkInvariants())
+      try replica.apply(.restart)
+      let loaded = replica.exchange.stateHash
+      #expect(broken == [] && loaded == hash, "version \(version): \(broken)")
+    }
+  }
+
   @Test func `the stored cases test every released version`() throws {
     let versions = try ReplayCase.all().flatMap { $0.recorded.map(\.version) }
     #expect(Set(Behaviour.first...Behaviour.minimum).subtracting(versions) == [])
@@ -83,6 +101,8 @@ import Wire
   @Test(.enabled(if: ProcessInfo.processInfo.environment["REPLAY_APPEND"] != nil))
   func `a scenario is appended to the stored cases`() throws {
     let name = try #require(ProcessInfo.processInfo.environment["REPLAY_APPEND"])
+    let setsVersion = try ScenarioFile(name: name).read().contains { $0.hasPrefix("version ") }
+    try #require(!setsVersion, "\(name) sets its own version; choose a scenario that does not")
     var (lines, stored) = (["case \(name)", "raise"], ReplayCase(name: name, steps: [.raise]))
     _ = try ScenarioFile(name: name).run { stamp, requests in
       lines.append(ReplayCase.line(stamp, requests))

@@ -31,12 +31,11 @@ extension World {
   /// The start of 2030.
   private static let later: Int64 = 1_893_456_000_000_000
 
-  private static func backup(version: UInt32 = Behaviour.newest) -> RowTable {
+  private static func backup() -> RowTable {
     var world = World(horizon: StateTests.horizon)
     let tier = FeeTier(volume: 0, maker: 1, taker: 2)
     world.begin(
       World.setUp() + [
-        .setBehaviour(SetBehaviour(version: version)),
         .setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier])),
         .people(UserTests.add(ShortHash(bits: 1), .newAccount)),
         World.limit(0, .sell, 1_000_000, at: 10_000, id: "kept"),
@@ -168,7 +167,6 @@ extension World {
       world.stamp = Self.later
       world.begin(
         World.setUp() + [
-          .setBehaviour(SetBehaviour(version: Behaviour.newest)),
           World.limit(0, .sell, 100, at: 10_000, id: "a"),
           World.limit(1, .buy, 100, at: 10_000, id: "b"), World.protect(at: 20_000, band: 500),
         ])
@@ -188,7 +186,6 @@ extension World {
     var world = World()
     world.begin()
     _ = UserTests.users(&world)
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     FundsTests.createRows(&world)
     var erasure = EventBatch()
     erasure.begin(index: 8, stamp: world.stamp)
@@ -231,11 +228,5 @@ extension World {
     var world = try World(restoring: Self.backup(), at: max(time, World.start))
     #expect(try !Self.issue(&world).contains("user 2"))
     #expect(world.collect() == (try Exchange(loading: world.rows).stateHash))
-  }
-
-  @Test func `an earlier behaviour version is restored unchanged`() throws {
-    let backup = Self.backup(version: Behaviour.recordedRestores - 1)
-    var world = try World(restoring: backup, at: World.start)
-    #expect(world.lastEvents.isEmpty && world.collect() == backup.hash)
   }
 }

@@ -12,7 +12,6 @@ import Wire
   private func world(keepDays: UInt16 = 0, auditDays: UInt16 = 0) -> World {
     var world = World()
     world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     var policy = UserPolicy.standard
     (policy.retentionDays, policy.auditDays) = (keepDays, auditDays)
     world.run(.people(.setPolicy(policy)))
@@ -86,7 +85,7 @@ import Wire
     ]
     world.run(.deposit(first))
     var policy = world.exchange.policy
-    for (room, rejectionReason) in [(0, Rejection?.some(.limitReached)), (others.count + 1, nil)] {
+    for (room, rejectionReason) in [(0, Rejection?.some(.movementsFull)), (others.count + 1, nil)] {
       policy.movementsMax = UInt32(world.exchange.movementsCount + room)
       #expect(world.run(.people(.setPolicy(policy))) == .done)
       world.collect()
@@ -106,7 +105,7 @@ import Wire
   @Test func `the audit log is truncated by whole days and records the last removed hash`() throws {
     var plain = world(auditDays: 30)
     var loaded = world(auditDays: 30)
-    var hashes: [UInt64: [UInt8]] = [:]
+    var hashes = [plain.exchange.trailHead.number: plain.exchange.trailHead.hash]
     var cuts: [AuditLogHead] = []
     for turn in 0..<70 {
       plain.stamp += Self.day / 2
@@ -124,6 +123,6 @@ import Wire
       #expect(plain.collect() == loaded.collect() && plain.rows.hash == plain.exchange.stateHash)
     }
     // The audit log is trimmed on the last five of the 35 days.
-    #expect(cuts.count == 5 && cuts.allSatisfy { hashes[$0.number] == $0.hash || $0.number < 3 })
+    #expect(cuts.count == 5 && cuts.allSatisfy { hashes[$0.number] == $0.hash })
   }
 }

@@ -50,10 +50,10 @@ import Wire
   }
 
   /// Returns the orders that rounding has cost too much.
-  private func victims(seed: UInt64, version: UInt32, bug: EngineBug? = nil) throws -> [OrderID] {
+  private func victims(seed: UInt64, bug: EngineBug? = nil) throws -> [OrderID] {
     var world = World()
     var random = SeededRandom(test: seed)
-    world.begin(World.setUp() + [.setBehaviour(SetBehaviour(version: version))])
+    world.begin()
     world.exchange.injector = BugInjector(bug)
     var (sold, bought) = ([OrderID: Total](), [OrderID: Total]())
     for step in 0..<1_500 {
@@ -88,7 +88,7 @@ import Wire
   func `a seller loses at most a five-hundredth plus one unit, and a buyer less than one unit`(
     seed: UInt64
   ) throws {
-    #expect(try victims(seed: seed, version: Behaviour.fairRounding) == [])
+    #expect(try victims(seed: seed) == [])
   }
 
   @Test func `a fill that rounds up does not lift the reference price`() {
@@ -97,7 +97,6 @@ import Wire
     var world = World()
     world.begin(
       World.setUp(filters: filters) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.fairRounding)),
         World.limit(0, .buy, 10, at: 1_000, id: "a"),
         World.limit(1, .sell, 20, at: 1_000, id: "b", .ioc),
         World.limit(0, .buy, 11, at: 1_000, id: "c"),
@@ -107,8 +106,7 @@ import Wire
     #expect(world.run(World.limit(0, .buy, 100, at: 1_000, id: "e")).placed != nil)
   }
 
-  @Test func `sellers lose more at the version before, or if tiny fills round down`() throws {
-    #expect(try victims(seed: 1, version: Behaviour.boundedWork) != [])
-    #expect(try victims(seed: 1, version: Behaviour.fairRounding, bug: .dustRoundsDown) != [])
+  @Test func `sellers lose more if tiny fills round down`() throws {
+    #expect(try victims(seed: 1, bug: .dustRoundsDown) != [])
   }
 }

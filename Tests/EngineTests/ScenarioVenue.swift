@@ -2,13 +2,15 @@
 //
 //   asset BTC scale 8                       symbol BTCUSDT BTC/USDT tick 0.01 step 0.00001 ...
 //   account alice 10 BTC 5000 USDT          deposit alice 1 BTC id d1
+//   account bot under alice noWithdrawals   (a sub-account whose key cannot withdraw)
 //   alice buy 0.5 BTCUSDT limit 100 ioc id a1
 //   alice buy BTCUSDT market for 100        alice cancel BTCUSDT #3 (or: id a1, or: all)
 //   wait 10s                                status BTCUSDT HALT
 //   idle 10s (waits with a log entry per second)
 //   alice countdown 5s BTCUSDT (omit the symbol for all symbols)
 //   auction BTCUSDT 60s    uncross BTCUSDT    delist BTCUSDT 1h
-//   turns 2 (activations per command)       restart (reloads from rows, as a replica does)
+//   restart (reloads from rows, as a replica does)
+//   version 6 (only as the first command)   upgrade (to the newest version, which is the default)
 //   balances alice    orders alice    book BTCUSDT     (read-only)
 //
 // Not here: the output format (ScenarioReport) and order and symbol options (ScenarioOptions).
@@ -24,7 +26,6 @@ struct ScenarioVenue: ~Copyable {
   var levels: [ScenarioLevel: Int64] = [:]
   var deposits = 0
   var clientIDs = 0
-  var activationsMax = Exchange.activationsPerCommandMax
   var users = ScenarioUsers()
 
   /// Runs one line and returns its output lines.
@@ -65,19 +66,18 @@ struct ScenarioVenue: ~Copyable {
       }
       return try apply(.setSymbolStatus(SetSymbolStatus(symbol: symbol.id, status: status)))
     case "auction", "uncross", "delist": return try apply(schedule(first, &tokens))
-    case "turns":
-      activationsMax = Int(try tokens.number())
-      world.exchange.activationsMax = activationsMax
-      return []
     case "restart":
       world.collect()
       world.exchange = try Exchange(loading: world.rows)
-      world.exchange.activationsMax = activationsMax
       return []
     case "commission": return try commission(&tokens)
     case "discount": return try discount(&tokens)
     case "tiers": return try tiers(&tokens)
-    case "level": return try apply(.setBehaviour(SetBehaviour(version: UInt32(tokens.number()))))
+    case "version":
+      guard assets.isEmpty else { throw tokens.fail("version must be the first command") }
+      world = World(version: UInt32(try tokens.number()))
+      return []
+    case "upgrade": return try apply(World.upgrade)
     case "refuse": return try apply(.setFeatures(features(&tokens)))
     case "filters": return try changeFilters(&tokens)
     case "assetLimit":
@@ -192,8 +192,10 @@ struct ScenarioVenue: ~Copyable {
     let name = try tokens.word("the account's name")
     let parent: AccountID =
       tokens.take("under") ? try accountNamed(tokens.word("the account above"), tokens) : .operator
+    let permissions: Permissions =
+      tokens.take("noWithdrawals") ? [.trade, .transfer] : [.trade, .withdraw, .transfer]
     let create = CreateAccount(
-      name: name, permissions: [.trade, .withdraw, .transfer],
+      name: name, permissions: permissions,
       limits: OrderLimits(per10Seconds: 1_000, perDay: 100_000), apiKey: "key-\(name)",
       sealedSecret: [], parent: parent)
     var responses = try apply(.createAccount(create))

@@ -1,4 +1,4 @@
-// Listing a symbol halted, and correcting its tick and step size before the first order.
+// Listing a symbol halted, and correcting its tick and step size while it has no orders.
 
 import Schema
 import Testing
@@ -7,9 +7,9 @@ import Wire
 @testable import Engine
 
 @Suite struct SymbolCorrectionTests {
-  private func world(at version: UInt32) -> World {
+  private func world() -> World {
     var world = World()
-    world.begin(World.setUp() + [.setBehaviour(SetBehaviour(version: version))])
+    world.begin()
     return world
   }
 
@@ -27,7 +27,7 @@ import Wire
   }
 
   @Test func `a symbol listed as halted accepts orders only after it is resumed`() {
-    var world = world(at: Behaviour.symbolCorrections)
+    var world = world()
     #expect(world.run(listing(halted: true)) == .symbol(World.third))
     let order = World.limit(0, .buy, 100, at: 10_000, id: "a", symbol: World.third)
     #expect(world.run(order).rejection == .marketClosed)
@@ -35,22 +35,17 @@ import Wire
     #expect(world.run(order).placed != nil)
   }
 
-  @Test func `tick and step size can change until the first order, even if that is cancelled`() {
-    var world = world(at: Behaviour.symbolCorrections)
+  @Test func `tick and step size can change freely only while no order is open`() {
+    var world = world()
     #expect(world.run(resize(tick: 100, step: 10)) == .done)
     #expect(world.run(World.limit(0, .buy, 100, at: 10_050, id: "a")).rejection == .filterPrice)
     #expect(world.run(resize(tick: 50, step: 20)) == .done)
     #expect(world.run(World.limit(0, .buy, 110, at: 10_050, id: "a")).rejection == .filterLotSize)
     #expect(world.run(World.limit(0, .buy, 100, at: 10_050, id: "a")).placed != nil)
+    #expect(world.run(resize(tick: 100, step: 20)).rejection == .invalidDefinition)
+    #expect(world.run(resize(tick: 50, step: 40)).rejection == .invalidDefinition)
     #expect(world.run(World.cancel(0, order: 1)).rejection == nil)
-    #expect(world.run(resize(tick: 1, step: 20)).rejection == .invalidDefinition)
-    #expect(world.run(resize(tick: 50, step: 1)).rejection == .invalidDefinition)
-  }
-
-  @Test func `earlier behaviour versions allow neither halted listings nor size corrections`() {
-    var world = world(at: Behaviour.symbolCorrections - 1)
-    #expect(world.run(listing(halted: true)).rejection == .levelRefused)
-    #expect(world.run(resize(tick: 100, step: 1)).rejection == .invalidDefinition)
+    #expect(world.run(resize(tick: 100, step: 40)) == .done)
   }
 
   @Test(arguments: [false, true])

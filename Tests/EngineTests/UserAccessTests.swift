@@ -59,13 +59,6 @@ import Wire
     }
   }
 
-  @Test func `at version 6 a service needs no approval`() {
-    setPolicy()
-    let service = Command.people(UserTests.add(ShortHash(bits: 201), .none, .custody))
-    #expect(world.run(service, key: sessions[0]) == .rejected(.proofMissing))
-    #expect(prove(service, sessions[0]) == .person(UserID(5), .operator))
-  }
-
   @Test func `a code sent with a link is consumed`() {
     let set = SetCredentials(
       user: UserID(4), version: 1, change: .password(UserTests.secrets))
@@ -121,12 +114,12 @@ import Wire
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(world.run(Self.set(2, .state(.locked)), key: sessions[0]) == .done)
     #expect(world.run(invitation) == .rejected(.roleMissing))
-    #expect(world.run(Self.set(3, .state(.locked)), key: sessions[0]) == .done)
+    #expect(prove(Self.set(3, .state(.locked)), sessions[0]) == .done)
     #expect(world.run(invitation) == .person(UserID(5), .operator))
   }
 
   @Test func `raising the behaviour version cannot be wrapped in a proof`() {
-    let raise = Command.setBehaviour(SetBehaviour(version: Behaviour.newest))
+    let raise = World.upgrade
     let proven = ProvenCommand(proof: UserTests.code(world.stamp), command: raise)
     for (command, isRead) in [(raise, true), (.proven(proven), false)] {
       let header = CommandHeader(
@@ -145,7 +138,8 @@ import Wire
         guard case .people(.recorded(let record)) = event else { return nil }
         return record.note.details
       }
-      #expect(details.count == 1 && details[0].hasSuffix("key=01234567..."), "\(details)")
+      #expect(details.count == 1 && details[0].contains("key=01234567..."), "\(details)")
+      #expect(!details.joined().contains("012345678"), "\(details)")
     }
   }
 }

@@ -88,7 +88,7 @@ struct RandomUserCommands {
       return (.people(add(naive.accounts)), .admin)
     }
     let user = naive.users[Int(random.pick(0...Int64(naive.users.count - 1)))]
-    if naive.behaviour >= Behaviour.openID, random.chance(20) {
+    if random.chance(20) {
       return identityCommand(user, naive, stamp)
     }
     if random.chance(35) { return (.people(login(user, stamp)), .edge) }
@@ -117,9 +117,7 @@ struct RandomUserCommands {
     case 14:
       var policy = UserPolicy.standard
       policy.requiresUsers = random.chance(60)
-      if naive.behaviour >= Behaviour.openID {
-        policy.signUp = UserPolicy.SignUp.allCases[Int(random.pick(0...2))]
-      }
+      policy.signUp = UserPolicy.SignUp.allCases[Int(random.pick(0...2))]
       command = .people(.setPolicy(policy))
     case 15: command = .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .trading))
     case 16:
@@ -183,10 +181,9 @@ struct RandomUserCommands {
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 700) throws -> String? {
     var world = World()
     world.begin(World.setUp(accounts: 3))
-    let behaviour = seed.isMultiple(of: 2) ? Behaviour.users : Behaviour.newest
-    world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     world.exchange.injector = BugInjector(bug)
-    var naive = NaiveUsers(accounts: (0..<3).map(World.account), behaviour: behaviour)
+    var naive = NaiveUsers(accounts: (0..<3).map(World.account))
+    naive.records = world.exchange.trailHead.number
     var commands = RandomUserCommands(seed: seed)
     var accepted: [String: Int] = [:]
     for step in 0..<steps {
@@ -266,7 +263,8 @@ struct RandomUserCommands {
 
   @Test(arguments: seeds(1...30))
   func `the engine agrees with the naive engine on users`(seed: UInt64) throws {
-    #expect(try difference(seed, nil) == nil)
+    let found = try difference(seed, nil)
+    #expect(found == nil, "\(found ?? "")")
   }
 
   @Test(arguments: [

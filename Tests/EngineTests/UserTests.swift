@@ -1,5 +1,4 @@
-// UserTests: approval permissions, and a sample of each user command and row for the codec, row
-// and replay tests.
+// UserTests: approval permissions, and a sample of each user command and row for the codec and row tests.
 //
 // Not here: business rules (Scenarios/people-*.txt) and random streams (UserOracleTests).
 
@@ -39,7 +38,6 @@ import Wire
 
   /// Creates and logs in three operators (1 to 3) and a customer (4) who owns the first account.
   static func users(_ world: inout World) -> [KeyID] {
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     world.run(.people(add(admin, .none, .admin)))
     world.run(.people(add(risk, .none, [.risk, .treasury])))
     world.run(.people(add(treasury, .none, .treasury)))
@@ -127,20 +125,6 @@ import Wire
     let proven = ProvenCommand(proof: code(world.stamp), command: deposit)
     if case .proposed = world.run(.proven(proven), key: sessions[1]) { return }
     Issue.record("no proposal: \(world.lastReply)")
-  }
-
-  @Test func `user commands are rejected below their behaviour version`() {
-    var world = World()
-    world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users - 1)))
-    let hash = world.collect()
-    for command in Self.everyCommand {
-      for key in [KeyID.admin, .edge] {
-        #expect(world.run(.people(command), key: key).rejection != nil)
-        #expect(world.lastEvents.isEmpty)
-      }
-    }
-    #expect(world.collect() == hash)
   }
 
   /// Proposes a deposit that two other operators approve. It is then booked as if the proposer had
@@ -242,7 +226,6 @@ import Wire
     for bug in [nil, EngineBug.waitIgnored] {
       var world = World()
       world.begin()
-      world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
       world.exchange.injector = BugInjector(bug)
       let replies = (1...6).map { _ in
         world.run(.people(.bookAttempt(BookAttempt(subject: Self.admin))), key: .edge)

@@ -11,14 +11,11 @@ import Wire
 
 extension World {
   fileprivate init(
-    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40,
-    version: UInt32 = Behaviour.newest
+    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40
   ) {
     self.init()
     begin(
-      Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)) + [
-        .setBehaviour(SetBehaviour(version: version))
-      ])
+      Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)))
     exchange.workLimits.entry = entry
     exchange.workLimits.matches = matches
   }
@@ -355,9 +352,8 @@ extension World {
     #expect(trades == count / 2 && rejections == [.orderUnknown, nil])
   }
 
-  @Test(arguments: [Behaviour.boundedWork, Behaviour.protectedStops])
-  func `a cancel waits for an auction only if its orders can trade in it`(version: UInt32) throws {
-    var world = World(entry: 16, version: version)
+  @Test func `a cancel waits for an auction only if its orders can trade in it`() throws {
+    var world = World(entry: 16)
     func list(_ name: String, _ side: Side, at price: Int64) -> Command {
       var list = PlaceOrderList(
         account: World.account(3), symbol: World.first, kind: .oto,
@@ -405,7 +401,7 @@ extension World {
       World.cancel(2, id: "book"), batch("call"), World.cancel(1, id: "stop"), cancel(list: "far"),
     ]
     var (ran, trades) = (world.entry([uncross] + waiting + proceeding).dropFirst(), 0)
-    #expect(ran.map(\.command) == (version == Behaviour.protectedStops ? proceeding : []))
+    #expect(ran.map(\.command) == proceeding)
     #expect(ran.allSatisfy { $0.reply.rejection == nil })
     while true {
       trades += world.trades.count

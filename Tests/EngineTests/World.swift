@@ -28,6 +28,7 @@ struct World: ~Copyable {
   static let second = SymbolID(2)
   static let third = SymbolID(3)
   static let start: Int64 = 1_700_000_000_000_000
+  static let upgrade = Command.setBehaviour(SetBehaviour(version: Behaviour.newest))
 
   var exchange: Exchange
   let rows = RowTable()
@@ -38,7 +39,11 @@ struct World: ~Copyable {
   /// Receives the timestamp and the requests of each call of `run` and `passTime`.
   var onEntry: ((Int64, [Request]) -> Void)?
 
-  init(horizon: ClientIDHorizon = .standard) { exchange = Exchange(horizon: horizon) }
+  /// Only tests of data that an older version wrote need a `version`.
+  init(horizon: ClientIDHorizon = .standard, version: UInt32 = Behaviour.newest) {
+    exchange = Exchange(horizon: horizon)
+    run(.setBehaviour(SetBehaviour(version: version)))
+  }
 
   /// Returns filters that reject only zero and values that are not a multiple of the tick or step.
   static func filters(tick: Int64 = 1, step: Int64 = 1) -> SymbolFilters {

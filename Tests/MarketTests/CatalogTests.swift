@@ -14,7 +14,7 @@ import Testing
   @Test func `definitions are found by id and by name`() throws {
     var catalog = Catalog()
     let changed = fold(&catalog, Array(Fixture.definitions(stamp: 1).events))
-    #expect(changed == [true, true, true, true, true])
+    #expect(changed == [true, true, true, true, true, true])
     #expect(catalog.symbols.map(\.name) == ["BTCUSDT", "ETHUSDT"])
     #expect(catalog.symbol(SymbolID(2))?.name == "ETHUSDT")
     #expect(catalog.symbol(named: "BTCUSDT")?.id == SymbolID(1))

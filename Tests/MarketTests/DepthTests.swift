@@ -88,7 +88,7 @@ import Wire
     #expect(throws: WireError.self) { try DepthWindow(from: &reader) }
   }
 
-  @Test(arguments: [Behaviour.boundedWork - 1, Behaviour.boundedWork])
+  @Test(arguments: [18, 19, Behaviour.newest])
   func `a large window is stored in parts, which end with it`(version: UInt32) throws {
     let (info, store) = (Fixture.symbols[0], MemoryStore())
     var (market, updates) = (SymbolMarket(info), [MarketUpdate]())
@@ -102,7 +102,7 @@ import Wire
       store.write(rows)
       let sizes = store.rows.filter { $0.key[0] == MarketRows.statePrefix }.map(\.value.count)
       #expect(
-        version < Behaviour.boundedWork
+        version < 19
           ? sizes.count == 1 : sizes.count == parts + 1 && sizes.allSatisfy { $0 < 33 << 10 })
       let window = market.window
       market = try SymbolMarket(info, rows: store)

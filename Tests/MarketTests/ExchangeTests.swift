@@ -17,12 +17,13 @@ struct Venue: ~Copyable {
   var requests: UInt64 = 0
   private(set) var replies: [Reply] = []
 
-  init() throws {
+  init(version: UInt32 = Behaviour.newest) throws {
     publisher = try Publisher()
     let filters = SymbolFilters(
       minPrice: 1, maxPrice: 1 << 50, tickSize: 1, minQuantity: 1, maxQuantity: 1 << 50,
       stepSize: 1, maxOpenOrders: 0)
     _ = run([
+      (.admin, .setBehaviour(SetBehaviour(version: version))),
       (.admin, .addAsset(AddAsset(name: "BTC", scale: 8))),
       (.admin, .addAsset(AddAsset(name: "USDT", scale: 8))),
       (
@@ -128,6 +129,14 @@ struct Venue: ~Copyable {
     let trades = try model.trades(symbol, fromID: nil, limit: 1000)
     #expect(trades.map(\.id.value) == Array(1...Int64(fills)).suffix(1000).map { $0 })
     try checkRebuild(venue.publisher, venue.traders.map(\.account))
+    // Fills lower the order counts, so read them after an order that rests.
+    var placed: Placed?
+    while placed?.order.status != .new {
+      if case .placed(let last)? = venue.trade(&random) { placed = last }
+    }
+    let (account, counts) = try #require(placed.map { ($0.order.account, $0.counts) })
+    #expect(try counts.inDay > 0 && model.orderCounts(account, at: model.stamp) == counts)
+    #expect(try model.orderCounts(account, at: model.stamp + 86_400_000_000).inDay == 0)
   }
 
   /// Checks that a model rebuilt from stored rows matches the live model.
@@ -161,8 +170,6 @@ struct Venue: ~Copyable {
     }
     for account in accounts {
       #expect(try again.balances(account).map(\.asset) == [AssetID(1), AssetID(2)])
-      #expect(try model.orderCounts(account, at: model.stamp).inDay > 100)
-      #expect(try model.orderCounts(account, at: model.stamp + 86_400_000_000).inDay == 0)
       #expect(try model.transfers(account, limit: 10).count == 2)
     }
   }

@@ -52,7 +52,6 @@ private struct ExtremeCommands {
     filters.rules.volatilityBand = pick([0, 2_000])
     let tier = FeeTier(volume: 0, maker: pick([-1, 1]) * Amounts.rateMax, taker: Amounts.rateMax)
     var commands: [Command] = [
-      .setBehaviour(SetBehaviour(version: Behaviour.newest)),
       .setSymbolFilters(SetSymbolFilters(symbol: symbol, filters: filters)),
       .setFeeSchedule(FeeSchedule(asset: pick(assets), tiers: [tier])),
       .setDiscount(DiscountSettings(asset: pick(assets), factor: Amounts.rateUnit)),

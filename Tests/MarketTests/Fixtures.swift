@@ -39,10 +39,17 @@ enum Fixture {
 
   static let symbols = [symbol(1, "BTCUSDT", bitcoin), symbol(2, "ETHUSDT", ether)]
 
+  static let settings: ExchangeSettings = {
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
+    return settings
+  }()
+
   /// Returns the events of a new exchange's first entry.
   static func definitions(index: UInt64 = 1, stamp: Int64) -> EventBatch {
     var batch = EventBatch()
     batch.begin(index: index, stamp: stamp)
+    batch.append(.settingsChanged(settings))
     for asset in [bitcoin, dollar, ether] { batch.append(.assetAdded(asset)) }
     for symbol in symbols { batch.append(.symbolChanged(symbol)) }
     return batch

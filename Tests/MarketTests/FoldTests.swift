@@ -77,6 +77,9 @@ import Wire
     expected.removeAll { $0.symbol == nil }
 
     let rows = MemoryStore()
+    var settings = RowBatch()
+    settings.put(EngineRows.settingsKey, EngineRows.row(Fixture.settings))
+    for store in [rows, whole.rows] { store.write(settings) }
     var catalog = Catalog()
     for event in definitions.events { _ = catalog.fold(event) }
     var state = MarketState()
@@ -89,18 +92,20 @@ import Wire
       if random.below(3) == 0 { state = try MarketState(rows: rows, catalog: catalog) }
     }
     #expect(updates == expected, "seed \(seed)")
+    // The model, not the fold, writes the operators' rows. OperatorRowTests covers them.
+    let others = [
+      MarketRows.marketFeePrefix, MarketRows.orderOwnerPrefix, MarketRows.tradeOwnerPrefix,
+    ]
+    let wanted = whole.rows.rows.filter { !others.contains($0.key[0]) }
     let left = rows.rows.map { RowChange(key: $0.key, value: $0.value) }
-    #expect(left == whole.rows.rows.map { RowChange(key: $0.key, value: $0.value) })
+    #expect(left == wanted.map { RowChange(key: $0.key, value: $0.value) })
   }
 
   @Test(arguments: [20_000, 700_000, 40_000_000, 3_000_000_000] as [Int64])
   func `changing rows are the same whenever they are collected`(step: Int64) throws {
     var random = SeededRandom(UInt64(step))
     var venue = ReferenceExchange(seed: 35, start: Self.start, step: step)
-    var definitions = Fixture.definitions(stamp: Self.start)
-    var settings = ExchangeSettings()
-    settings.behaviour = Behaviour.newest
-    definitions.append(.settingsChanged(settings))
+    let definitions = Fixture.definitions(stamp: Self.start)
     let (eager, lazy) = (try Publisher(), try Publisher())
     for publisher in [eager, lazy] { _ = publisher.run(definitions) }
     var (eagerCount, lazyCount) = (0, 0)

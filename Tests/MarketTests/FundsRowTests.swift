@@ -68,7 +68,7 @@ import Wire
   }
 
   @Test func `withdrawals that predate customer logins are listed after the upgrade`() throws {
-    var venue = try Venue()
+    var venue = try Venue(version: Behaviour.users - 1)
     requestWithdrawals(&venue, [["old"], ["done"]])
     move(&venue, "done", .rejected)
     // Older versions did not write these rows.
@@ -80,7 +80,7 @@ import Wire
     venue.publisher.rows.write(none)
     try venue.publisher.restart()
     #expect(try venue.publisher.model.openWithdrawals(.requested).isEmpty)
-    _ = venue.run([(.admin, .setBehaviour(SetBehaviour(version: Behaviour.users)))])
+    _ = venue.run([(.admin, .setBehaviour(SetBehaviour(version: Behaviour.newest)))])
     let (model, account) = (venue.publisher.model, venue.traders[0].account)
     #expect(try model.openWithdrawals(.requested).map(\.id) == ["old"])
     #expect(try model.withdrawals(account, limit: 10).map(\.id) == ["done", "old"])

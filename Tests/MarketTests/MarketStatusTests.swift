@@ -11,11 +11,6 @@ private let symbol = SymbolID(1)
 private let whole: Int64 = 100_000_000
 
 extension Venue {
-  fileprivate init(version: UInt32) throws {
-    try self.init()
-    accept(.setBehaviour(SetBehaviour(version: version)))
-  }
-
   fileprivate mutating func accept(_ command: Command, key: KeyID = .admin) {
     if case .rejected(let reason)? = run([(key, command)]).first {
       Issue.record("\(reason): \(command)")
@@ -42,7 +37,7 @@ extension Venue {
 
 struct MarketStatusTests {
   @Test func `the reference price restarts at the auction price within a minute`() throws {
-    var venue = try Venue(version: Behaviour.newest)
+    var venue = try Venue()
     venue.cross(9 * whole, at: 100)
     venue.accept(
       .startAuction(StartAuction(symbol: symbol, period: CallPeriod(duration: 1_000_000))))
@@ -58,7 +53,7 @@ struct MarketStatusTests {
   }
 
   @Test func `only a delisting removes the price, and a relisting does not restore it`() throws {
-    var venue = try Venue(version: Behaviour.newest)
+    var venue = try Venue()
     venue.cross(whole, at: 100)
     for (status, price) in [
       (SymbolStatus.halt, 100), (.cancelOnly, 100), (.break, nil), (.trading, nil),
@@ -75,7 +70,7 @@ struct MarketStatusTests {
     #expect(found == [7, 7])
   }
 
-  @Test(arguments: [Behaviour.wideVolumes - 1, Behaviour.wideVolumes], [0, 1_000_000] as [Int64])
+  @Test(arguments: [Behaviour.wideVolumes - 1, Behaviour.newest], [0, 1_000_000] as [Int64])
   func `volumes beyond 64 bits are exact, also in rows that were stored narrow`(
     version: UInt32, pause: Int64
   ) throws {

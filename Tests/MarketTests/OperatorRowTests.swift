@@ -10,12 +10,9 @@ import Wire
 @Suite struct OperatorRowTests {
   private static let start: Int64 = 1_795_237_445_123_456
 
-  private func publisher(behaviour: UInt32) throws -> Publisher {
-    var (definitions, settings) = (Fixture.definitions(stamp: Self.start), ExchangeSettings())
-    settings.behaviour = behaviour
-    definitions.append(.settingsChanged(settings))
+  private func publisher() throws -> Publisher {
     let publisher = try Publisher()
-    _ = publisher.run(definitions)
+    _ = publisher.run(Fixture.definitions(stamp: Self.start))
     return publisher
   }
 
@@ -30,7 +27,7 @@ import Wire
   func `rows match the events, regardless of batches and restarts`(seed: UInt64) throws {
     var venue = ReferenceExchange(seed: seed, start: Self.start, step: 3_000_000_000)
     let events = venue.run(entries: 400)
-    let whole = try publisher(behaviour: Behaviour.marketReports)
+    let whole = try publisher()
     _ = whole.run(events)
     var fees: [MarketFee: Int64] = [:]
     for event in events.events {
@@ -58,7 +55,7 @@ import Wire
     var writer = try OperatorRows(rows: rows, catalog: catalog)
     var batch = RowBatch()
     for position in events.events.indices {
-      writer.note(events, position..<position + 1, behaviour: Behaviour.marketReports, into: &batch)
+      writer.note(events, position..<position + 1, behaviour: Behaviour.newest, into: &batch)
       guard random.below(20) == 0 else { continue }
       writer.store(into: &batch)
       rows.write(batch)
@@ -68,13 +65,6 @@ import Wire
     writer.store(into: &batch)
     rows.write(batch)
     #expect(stored(rows) == stored(whole.rows), "seed \(seed)")
-  }
-
-  @Test func `nothing is stored below the behaviour version`() throws {
-    var venue = ReferenceExchange(seed: 41, start: Self.start, step: 30_000)
-    let old = try publisher(behaviour: Behaviour.marketReports - 1)
-    _ = old.run(venue.run(entries: 100))
-    #expect(stored(old.rows).isEmpty)
   }
 
   @Test func `the accounts of the oldest orders are forgotten`() throws {

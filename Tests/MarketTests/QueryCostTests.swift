@@ -74,16 +74,15 @@ extension Venue {
     #expect(rows.count < entries * each * 5 / 2)
   }
 
-  @Test(arguments: [500, 5_000], [Behaviour.boundedWork - 1, Behaviour.boundedWork])
+  @Test(arguments: [500, 5_000], [18, 19, Behaviour.newest])
   func `the events of a large entry are split into rows and pages`(count: Int, version: UInt32)
     throws
   {
-    var venue = try Venue()
-    _ = venue.run([(.admin, .setBehaviour(SetBehaviour(version: version)))])
+    var venue = try Venue(version: version)
     venue.trade(count: count)
     let (model, rows) = try venue.restart()
     let sizes = try rows.collect(prefix: MarketRows.eventKey(venue.index)) { $1.count }
-    #expect(version < Behaviour.boundedWork ? sizes.count == 1 : sizes.allSatisfy { $0 < 80 << 10 })
+    #expect(version < 19 ? sizes.count == 1 : sizes.allSatisfy { $0 < 80 << 10 })
     var (next, ordinal, pages, trades) = (UInt32?(0), UInt32(0), 0, 0)
     while let start = next {
       let page = try #require(try model.events(from: venue.index, ordinal: start, limit: 1).first)

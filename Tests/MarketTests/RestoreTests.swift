@@ -37,7 +37,6 @@ extension Venue {
   /// Trades twice before a restore and three times after it, within one second.
   fileprivate static func restored() throws -> Venue {
     var venue = try Venue()
-    _ = venue.run([(.admin, .setBehaviour(SetBehaviour(version: Behaviour.newest)))])
     for trade in 0..<5 {
       if trade == 2 { venue.restore() }
       _ = venue.place(.sell, by: venue.traders[0])
@@ -112,9 +111,9 @@ struct RestoreTests {
     var venue = try Venue.restored()
     _ = venue.run([(.admin, .setFeatures(.icebergs))])
     let model = venue.publisher.model
-    let all = try model.records(after: 0, limit: 10)
+    let all = try model.records(after: 0, limit: 100)
     try #require(all.count >= 2 && all[all.count - 2].note.action == AuditRecord.restoreAction)
-    #expect(try model.records(before: .max, limit: 10) == all.reversed())
+    #expect(try model.records(before: .max, limit: 100) == all.reversed())
     let first = try model.firstRecord(from: venue.stamp)
     #expect(try model.records(after: first - 1, limit: 10) == all.suffix(2))
     #expect(try model.records(after: model.recordNumber(beforeLast: 2), limit: 10) == all.suffix(2))
