@@ -332,9 +332,12 @@ enum FuzzVenue {
       permissions: [.trade], revoked: false, createdAt: 1,
       terms: FIXClient.keyTerms)
     var catalog = Catalog()
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
     let events: [Event] =
       assets.map { .assetAdded($0) }
       + [
+        .settingsChanged(settings),
         .symbolChanged(symbol), .accountChanged(account), .keyChanged(key), .keyChanged(sessionKey),
       ]
     for event in events { _ = catalog.fold(event) }

@@ -22,6 +22,7 @@ private final class NoRows: RowReader {
   static let token = "0123456789abcdef-token"
   static let secrets = SecretBox(clusterKey: [UInt8](repeating: 7, count: 32))
   static let events: [Event] = [
+    RESTFixture.newestVersion,
     .assetAdded(AssetInfo(id: AssetID(1), name: "BTC", scale: 8)),
     .assetAdded(AssetInfo(id: AssetID(2), name: "USDT", scale: 6)),
     .symbolChanged(
@@ -71,6 +72,7 @@ private final class NoRows: RowReader {
     var replica = ReplicaStatus(id: NodeID(2), incarnation: 1)
     replica.leader = NodeID(2)
     replica.stateHash = 0xFF
+    replica.behaviour = catalog.behaviour
     var status = NodeStatus(replica)
     status.genesisHash = [0xAB]
     status.ready = true

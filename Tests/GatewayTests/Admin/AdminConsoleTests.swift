@@ -24,10 +24,8 @@ import Testing
     }
   }
 
-  @Test(arguments: [Behaviour.readableAudit - 1, Behaviour.readableAudit])
-  func `an audit record lists the replaced values from behaviour version 14`(version: UInt32) throws
-  {
-    let admin = try AdminFixture(version: version)
+  @Test func `an audit record lists the replaced values`() throws {
+    let admin = try AdminFixture()
     let changes = [
       ("policy", #"{"newAddressHours":48}"#, "old.newAddressHours=24"),
       ("symbols/BTCUSDT/status", #"{"status":"HALT"}"#, "old.status=trading"),
@@ -37,23 +35,20 @@ import Testing
     for (path, body, old) in changes {
       #expect(admin.post(path, body).status == 200, "\(path)")
       let found = newestDetails(admin).split(separator: " ").filter { $0.hasPrefix("old.") }
-      #expect(found == (version < Behaviour.readableAudit ? [] : [old[...]]))
+      #expect(found == [old[...]])
     }
   }
 
   @Test func `a note keeps its language and spaces, and cannot imitate a field`() throws {
-    for (version, expected) in [(Behaviour.readableAudit, 200), (Behaviour.readableAudit - 1, 400)]
-    {
-      let admin = try AdminFixture(version: version)
-      #expect(admin.post("people", #"{"name":"ada@example.com","account":"new"}"#).status == 200)
-      let watch = { (note: String) in
-        admin.post("people/1/watch", #"{"watched":true,"note":"\#(note)"}"#).status
-      }
-      #expect(watch(#"a\u202eb"#) == 400 && watch(String(repeating: "€", count: 43)) == 400)
-      #expect(watch(" Straße  AML-12 on=false") == expected)
-      #expect(
-        newestDetails(admin).contains("note=Stra%c3%9fe%20AML-12%20on=false") == (expected == 200))
+    let admin = try AdminFixture()
+    #expect(admin.post("people", #"{"name":"ada@example.com","account":"new"}"#).status == 200)
+    let watch = { (note: String) in
+      admin.post("people/1/watch", #"{"watched":true,"note":"\#(note)"}"#).status
     }
+    #expect(watch(#"a\u202eb"#) == 400 && watch(String(repeating: "€", count: 43)) == 400)
+    #expect(watch(" Straße  AML-12 on=false") == 200)
+    #expect(
+      newestDetails(admin).contains("note=Stra%c3%9fe%20AML-12%20on=false"))
   }
 
   @Test func `callers learn their privileges`() throws {

@@ -88,13 +88,13 @@ import Wire
 
   @Test func `a connector completes a withdrawal without a network that it claimed earlier`() throws
   {
-    let admin = try AdminFixture(version: Behaviour.exclusiveClaims - 1)
+    let admin = try AdminFixture(venue: Venue(version: Behaviour.exclusiveClaims - 1))
     let terms = #""account":"alice","asset":"BTC","amount":"1","address":"there""#
     #expect(admin.post("withdrawals/request", #"{\#(terms),"id":"w1"}"#).status == 200)
     #expect(admin.post("withdrawals/approve", #"{"id":"w1"}"#).status == 200)
     // Earlier releases let this command reach the log.
     try admin.venue.administer(.money(.claim(id: "w1")))
-    try admin.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    try admin.venue.upgrade()
     #expect(field(admin.post("withdrawals/claim", #"{"id":"w1"}"#), "repeated") == "true")
     #expect(admin.post("withdrawals/sent", #"{"id":"w1","txId":"aa"}"#).status == 200)
   }

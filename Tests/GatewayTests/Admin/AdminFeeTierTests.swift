@@ -139,11 +139,6 @@ import Testing
     #expect(field(admin.get("fee-tiers"), "tiers", "1", "taker") == "0.00080000")
   }
 
-  @Test func `tiers need behaviour version 9`() throws {
-    let response = try AdminFixture(version: 8).post("fee-tiers", Self.schedule)
-    #expect(response.text.contains("run 'exctl settings behaviour 9'"))
-  }
-
   @Test func `the audit log records every field`() {
     let details =
       "asset=USDT tier1=volume:0,maker:0.0009,taker:0.001 "

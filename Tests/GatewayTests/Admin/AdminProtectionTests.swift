@@ -95,17 +95,6 @@ import Testing
     #expect(admin.get("symbols/ONE").status == 404)
   }
 
-  @Test func `an older behaviour version is named in the errors and the checklist`() throws {
-    let old = try AdminFixture(version: Behaviour.protectedStops - 1)
-    let listing =
-      #"{"name":"A","base":"BTC","quote":"USDT","tickSize":"1","stepSize":"1","protect":{"price":"8"}}"#
-    for (path, body) in [("symbols/BTCUSDT/protect", #"{"price":"80"}"#), ("symbols", listing)] {
-      #expect(old.post(path, body).text.contains("'exctl settings behaviour 20'"))
-    }
-    #expect(old.post("symbols/BTCUSDT/filters", #"{"volatilityBand":"0.05"}"#).status == 200)
-    #expect(try warnings(.protection, of: old).map { $0.contains("behaviour 20") } == [true])
-  }
-
   @Test func `the audit record has the new and the replaced values`() {
     for price in [80, 90] { #expect(protect(#"{"price":"\#(price)"}"#).status == 200) }
     let found = admin.get("audit/search?limit=1")

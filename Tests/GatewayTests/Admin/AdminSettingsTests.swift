@@ -125,17 +125,12 @@ import Testing
       #"{"name":"BTCUSDT","status":"END_OF_DAY"}"#)
   }
 
-  @Test func `commission terms can expire from the behaviour version that supports it`() throws {
+  @Test func `commission terms can be removed`() throws {
     try expect(
       "symbols/BTCUSDT/commission", #"{"account":"alice","none":true}"#,
       .setCommission(
         AccountCommission(account: AccountID(1001), symbol: SymbolID(1), commission: .ended)),
       #"{"symbol":"BTCUSDT","account":"alice","none":true}"#)
-    let (_, render) = try api.write(
-      api.action("POST", "/admin/v1/symbols/BTCUSDT/commission", #"{"none":true}"#))
-    let response = render(.reply(.rejected(.invalidDefinition), index: 1, stamp: 0))
-    #expect(response.status == 409)
-    #expect(try api.error(response).hasPrefix("removing rates requires behaviour version 4"))
   }
 
   @Test func `builds commands for an account's settings`() throws {
@@ -202,13 +197,7 @@ import Testing
     ("assets/BTC/limit", #"{"orderMax":"-1"}"#, "orderMax is not a decimal number: -1"),
     ("assets/DOGE/limit", #"{"orderMax":"1"}"#, "no such asset: DOGE"),
     ("symbols/NONE/filters", "{}", "no such symbol: NONE"),
-    ("symbols/BTCUSDT/filters", #"{"tickSize":"0.000002"}"#, "tickSize cannot change"),
-    ("symbols/BTCUSDT/filters", #"{"stepSize":"0.00000002"}"#, "stepSize cannot change"),
     ("symbols/BTCUSDT/filters", #"{"tickSize":"0"}"#, "tickSize must be above 0"),
-    (
-      "symbols", #"{"base":"BTC","quote":"USDT","tickSize":"1","stepSize":"1","halted":true}"#,
-      "a symbol cannot be added in the halted state below behaviour version 7"
-    ),
     (
       "networks", #"{"asset":"BTC","network":"BTC","needsTag":true}"#,
       "needsTag requires a tagPattern"
@@ -264,7 +253,8 @@ import Testing
     ),
     ("withdrawals/approve", "{}", "id is missing"),
     ("withdrawals/approve", #"{"id":"a b"}"#, "id must be 1 to 64 printable"),
-    ("withdrawals/approve", #"{"id":"a","note":"ä"}"#, "note must be up to 128 characters"),
+    ("withdrawals/approve", #"{"id":"a","note":"\u0007"}"#, "note must not contain control"),
+    ("withdrawals/sent", #"{"id":"a","note":"ä"}"#, "note must be up to 128 characters, all ASCII"),
     ("withdrawals/forget", #"{"id":"a"}"#, "no such path"),
     ("symbols/BTCUSDT/colour", "{}", "no such path"),
   ])
@@ -347,7 +337,7 @@ import Testing
       return response(venue.model)
     }
     let settings = try read("settings")
-    #expect(field(settings, "level") == "1")
+    #expect(field(settings, "level") == "\(Behaviour.newest)")
     #expect(field(settings, "newestLevel") == "\(Behaviour.newest)")
     #expect(field(settings, "refused", "0") == "icebergs")
     #expect(field(settings, "limits", "maxOrders") == "0")

@@ -208,9 +208,7 @@ import Wire
     }
   }
 
-  @Test(arguments: [Behaviour.users, Behaviour.newest])
-  func `a service has a token and one role`(version: UInt32) throws {
-    let admin = try AdminFixture(version: version)
+  @Test func `a service has a token and one role`() throws {
     let made = admin.post("services", #"{"name":"hot-1","role":"custody"}"#)
     let token = try #require(field(made, "token"), "\(made.text)")
     #expect(admin.get("withdrawals", as: token).status == 200)

@@ -278,11 +278,6 @@ import Testing
     let path = "/api/v3/order/cancelReplace"
     _ = venue.send("POST", "/api/v3/order", Self.sell)
     let request = Self.sell + "&cancelReplaceMode=ALL_OR_NOTHING&cancelOrderId=1"
-    try venue.administer(.setBehaviour(SetBehaviour(version: 6)))
-    let entries = venue.runs.count
-    #expect(venue.send("POST", path, request).failure.hasPrefix("400 -1020 "))
-    #expect(venue.runs.count == entries, "older nodes cannot decode the mode")
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)))
     for (parameters, error) in [
       (
         request.replacing("quantity=0.5", with: "quantity=50"),
@@ -305,20 +300,30 @@ import Testing
   @Test(arguments: ["STOP_ON_FAILURE", "ALLOW_FAILURE", "ALL_OR_NOTHING"])
   func `a cancel-replace rejects a used client order id before the cancel`(mode: String) throws {
     let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)))
     for id in ["own", "open", "closed"] {
       #expect(
         venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=\(id)").status == 200)
     }
     #expect(venue.send("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=3").status == 200)
-    for id in ["own", "open", "closed"] {
-      let response = venue.send(
+    func replace(_ old: String, with id: String) -> Response {
+      venue.send(
         "POST", "/api/v3/order/cancelReplace",
-        Self.sell + "&cancelReplaceMode=\(mode)&cancelOrderId=1&newClientOrderId=\(id)")
-      #expect(response.failure == "400 -2010 Duplicate order sent.")
+        Self.sell + "&cancelReplaceMode=\(mode)&\(old)&newClientOrderId=\(id)")
     }
+    let duplicate = "400 -2010 Duplicate order sent."
+    for id in ["open", "closed"] {
+      #expect(replace("cancelOrderId=1", with: id).failure == duplicate)
+    }
+    #expect(replace("cancelOrigClientOrderId=own", with: "own").failure == duplicate)
     #expect(
       field(venue.send("GET", "/api/v3/order", "symbol=BTCUSDT&orderId=1"), "status") == "NEW")
+    // Only this mode can keep the id, because a second copy fails at its cancel and places nothing.
+    let kept = replace("cancelOrderId=1", with: "own")
+    if mode == "STOP_ON_FAILURE" {
+      #expect(field(kept, "newOrderResponse", "clientOrderId") == "own")
+    } else {
+      #expect(kept.failure == duplicate)
+    }
   }
 
   @Test func `a cancel-replace over the order limit does nothing, or only cancels`() throws {
@@ -341,7 +346,6 @@ import Testing
     #expect(field(only, "data", "newOrderResponse", "code") == "-1015")
     #expect(only.header("Retry-After") != nil)
     #expect(venue.send("GET", "/api/v3/openOrders").text == "[]")
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.reportedOrderLimits)))
     let neither = venue.send("POST", path, request + "&orderRateLimitExceededMode=CANCEL_ONLY")
     #expect(neither.status == 429)
     #expect(field(neither, "code") == "-2022")

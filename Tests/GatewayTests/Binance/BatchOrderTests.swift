@@ -11,18 +11,11 @@ import Wire
 
 @Suite struct BatchOrderTests {
   private static let path = "/castle/v1/batchOrders"
-  private static let raise = Event.settingsChanged(
-    {
-      var settings = ExchangeSettings()
-      settings.behaviour = Behaviour.batchOrders
-      return settings
-    }())
 
   private let venue: Venue
 
   init() throws {
     venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.batchOrders)))
   }
 
   private static func sell(_ id: String, _ quantity: String = "0.5", _ more: String = "") -> String
@@ -45,7 +38,6 @@ import Wire
     let twin = try Venue()
     let order = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&price=60000"
     let bid = order.replacing("SELL", with: "BUY") + "&quantity=0.1&newClientOrderId=bid"
-    try twin.administer(.setBehaviour(SetBehaviour(version: Behaviour.batchOrders)))
     for each in [venue, twin] {
       #expect(each.send("POST", "/api/v3/order", bid, key: Venue.bobKey).status == 200)
       let high = order.replacing("60000", with: "70000") + "&quantity=1&newClientOrderId=old"
@@ -187,13 +179,12 @@ import Wire
     }
   }
 
-  @Test func `a batch needs one symbol, trade permission and behaviour version 8`() {
+  @Test func `a batch needs one symbol and trade permission`() {
     var fixture = RESTFixture()
     let parameters = "symbol=BTCUSDT&batchOrders=" + Self.array([Self.sell("a"), Self.sell("b")])
-    let early = fixture.signed("POST", Self.path, parameters).response
-    #expect(early?.failure.hasPrefix("400 -1020 Batch orders require behaviour version 8.") == true)
-    #expect(early?.weight == 2, "a rejected batch weighs as much as its items")
-    _ = fixture.catalog.fold(Self.raise)
+    let refused = fixture.signed("POST", Self.path, parameters.replacing("SELL", with: "HOLD"))
+    #expect(refused.response?.status == 400)
+    #expect(refused.response?.weight == 2, "a rejected batch weighs as much as its items")
     #expect(fixture.signed("POST", Self.path, parameters).request != nil)
     let denied = fixture.signed("POST", Self.path, parameters, key: RESTFixture.readOnlyKey)
     #expect(denied.response?.status == 401)
@@ -207,7 +198,6 @@ import Wire
 
   @Test func `the signature covers an array as sent, or the contents of a string`() throws {
     var connection = try APIConnection("returnRateLimits=false")
-    _ = connection.fixture.catalog.fold(Self.raise)
     let orders = "[ \(Self.sell("a")) ]"
     let parameters = "symbol=BTCUSDT&batchOrders=" + orders
     let message = connection.signed("batchOrders.place", parameters)

@@ -79,9 +79,6 @@ import Testing
     _ sent: Case
   ) throws {
     var fixture = RESTFixture()
-    var settings = ExchangeSettings()
-    settings.behaviour = Behaviour.newest
-    _ = fixture.catalog.fold(.settingsChanged(settings))
     let requests = try (0..<2).map { _ in
       let action = fixture.signed(sent.method, sent.path, sent.parameters)
       return try #require(action.request, "\(action.response?.failure ?? "")")
@@ -91,14 +88,6 @@ import Testing
     let isMassCancel = sent.path.hasSuffix("/openOrders") || sent.parameters.contains("cancelAll=")
     #expect((ids[0] == ids[1]) == (sent.isDeduplicated && !isMassCancel))
     #expect(ids[0].sharedID == ids[1].sharedID && (ids[0].sharedID != nil) == isMassCancel)
-  }
-
-  @Test func `a mass cancel keeps its plain id below its behaviour version`() throws {
-    var fixture = RESTFixture()
-    let ids = (0..<2).map { _ in
-      fixture.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT").request?.header.requestID
-    }
-    #expect(ids[0] != nil && ids[0] == ids[1] && ids[0]?.sharedID == nil)
   }
 
   // Withdrawals need a customer with a login, so CapitalTests covers their repeats. Transfers need sub-accounts, so

@@ -54,14 +54,13 @@ import Testing
 
   @Test func `a withdrawal shows its destination, fee and times`() throws {
     let bank = try Bank()
-    try bank.run(.setBehaviour(SetBehaviour(version: Behaviour.keptNotes)))
     try bank.withdraw("w1", [(.approved, "seen"), (.sent, "0xabc"), (.confirmed, "")])
     #expect(
       bank.venue.send("GET", Self.withdrawals).text
         == "[{\"id\":\"w1\",\"amount\":\"3.00000000\",\"transactionFee\":\"0.00050000\","
         + "\"coin\":\"BTC\",\"status\":6,\"address\":\"bc1q\",\"addressTag\":\"\","
-        + "\"txId\":\"0xabc\",\"applyTime\":\"2017-07-12 02:42:01\","
-        + "\"completeTime\":\"2017-07-12 02:42:04\",\"network\":\"BTC\",\"transferType\":0,"
+        + "\"txId\":\"0xabc\",\"applyTime\":\"2017-07-12 02:42:00\","
+        + "\"completeTime\":\"2017-07-12 02:42:03\",\"network\":\"BTC\",\"transferType\":0,"
         + "\"info\":\"\",\"confirmNo\":1,\"walletType\":0,\"txKey\":\"\"}]")
   }
 

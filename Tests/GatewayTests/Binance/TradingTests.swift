@@ -168,8 +168,6 @@ import Wire
       (try? JSONValue.parse(venue.send("GET", "/api/v3/openOrders", key: key).body))?.elements?
         .count ?? -1
     }
-    #expect(venue.send("POST", path, "countdownTime=5000").failure.hasPrefix("400 -1020"))
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     for key in [RESTFixture.apiKey, Venue.bobKey] {
       #expect(venue.send("POST", "/api/v3/order", order, key: key).status == 200)
     }

@@ -92,15 +92,15 @@ import Testing
       ])
   }
 
+  /// A stream can resume among the events of an earlier version.
   @Test(arguments: [
     (UInt32(6), ["0.00000000", "1.00000000", "1.50000000"]),
-    (UInt32(7), ["1.50000000", "1.50000000", "1.50000000"]),
+    (Behaviour.newest, ["1.50000000", "1.50000000", "1.50000000"]),
   ])
   func `q of an order by quote quantity is constant from version 7`(
     version: UInt32, quantities: [String]
   ) throws {
-    let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: version)))
+    let venue = try Venue(version: version)
     for _ in 0..<2 { _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL") }
     let skipped = venue.runs.count
     _ = venue.send(
@@ -116,28 +116,24 @@ import Testing
     ("type=STOP_LOSS&stopPrice=50000&quantity=0.1", "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY"),
     ("type=LIMIT_MAKER&pegPriceType=PRIMARY_PEG&quantity=0.1", "OTHER"),
   ])
-  func `a cancel-replace reports its rejected new order from version 7`(
+  func `a cancel-replace reports its rejected new order`(
     order: String, reason: String
   ) throws {
-    for version: UInt32 in [6, 7] {
-      let venue = try Venue()
-      try venue.administer(.setBehaviour(SetBehaviour(version: version)))
-      _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL", key: Venue.bobKey)
-      _ = venue.send("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.1")
-      _ = venue.send(
-        "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT_MAKER&price=50000&quantity=1")
-      let skipped = venue.runs.count
-      let response = venue.send(
-        "POST", "/api/v3/order/cancelReplace",
-        "symbol=BTCUSDT&side=BUY&cancelReplaceMode=STOP_ON_FAILURE&cancelOrderId=3"
-          + "&cancelNewClientOrderId=gone&newClientOrderId=next&" + order)
-      #expect(response.status == 409, "\(response.text)")
-      let reports = try Self.received(venue, 1001, skipped: skipped).filter { $0["x"] != nil }
-      let rejected = version < 7 ? [] : ["REJECTED REJECTED \(reason) next -1 false"]
-      #expect(
-        Self.fields(reports, "x", "X", "r", "c", "i", "w")
-          == ["CANCELED CANCELED NONE gone 3 false"] + rejected)
-    }
+    let venue = try Venue()
+    _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL", key: Venue.bobKey)
+    _ = venue.send("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.1")
+    _ = venue.send(
+      "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT_MAKER&price=50000&quantity=1")
+    let skipped = venue.runs.count
+    let response = venue.send(
+      "POST", "/api/v3/order/cancelReplace",
+      "symbol=BTCUSDT&side=BUY&cancelReplaceMode=STOP_ON_FAILURE&cancelOrderId=3"
+        + "&cancelNewClientOrderId=gone&newClientOrderId=next&" + order)
+    #expect(response.status == 409, "\(response.text)")
+    let reports = try Self.received(venue, 1001, skipped: skipped).filter { $0["x"] != nil }
+    #expect(
+      Self.fields(reports, "x", "X", "r", "c", "i", "w")
+        == ["CANCELED CANCELED NONE gone 3 false", "REJECTED REJECTED \(reason) next -1 false"])
   }
 
   @Test(arguments: [
@@ -229,7 +225,6 @@ import Testing
 
   @Test func `a stream resumes anywhere within an entry that has several rows`() throws {
     let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.boundedWork)))
     for number in 0..<150 {
       venue.time += 200_000
       let order =
@@ -396,7 +391,6 @@ import Testing
 
   @Test func `the legacy routes issue listen keys and accept only the caller's own`() throws {
     let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.endedListenKeys)))
     for path in ["/api/v3/userDataStream", "/api/v1/userDataStream"] {
       let made = venue.keyed("POST", path)
       let key = try #require(field(made, "listenKey"))
@@ -418,7 +412,6 @@ import Testing
     throws
   {
     let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.endedListenKeys)))
     let path = "/api/v3/userDataStream"
     func make(_ key: String = RESTFixture.apiKey) throws -> String {
       venue.time += 1000

@@ -194,7 +194,7 @@ import Testing
     let ada = try customers.customer("ada@example.com")
     let account = try customers.user("ada@example.com").account
     try customers.venue.administer(
-      .deposit(ManualMovement(account: account, asset: AssetID(1), amount: 1, id: "dust")))
+      .deposit(ManualMovement(account: account, asset: AssetID(1), amount: 100_000_000, id: "one")))
     let response = customers.send(
       "DELETE", "me", #"{"password":"\#(CustomerFixture.password)"}"#, by: ada)
     #expect(

@@ -63,7 +63,6 @@ private enum EchoProvider {
 
   init() throws {
     customers = try Self.fixture()
-    try customers.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.openID)))
     try customers.open(.open)
   }
 
@@ -125,10 +124,7 @@ private enum EchoProvider {
     return ada
   }
 
-  @Test func `the provider is offered only from behaviour version 9`() throws {
-    let early = try Self.fixture()
-    #expect(early.send("GET", "venue", by: TestBrowser()).json["openID"] == .null)
-    #expect(early.send("POST", "openid/start", by: TestBrowser()).code == "unavailable")
+  @Test func `the venue names its provider`() {
     #expect(customers.send("GET", "venue", by: TestBrowser()).json["openID"]?.text == "Google")
   }
 

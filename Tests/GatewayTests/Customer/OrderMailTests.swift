@@ -46,7 +46,6 @@ struct OrderMailTests {
 
   init() throws {
     fixture = try CustomerFixture(mails: true)
-    try fixture.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     try trade(at: 80)
   }
 

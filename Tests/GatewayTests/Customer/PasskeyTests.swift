@@ -21,8 +21,6 @@ import Wire
   init() throws {
     customers = try CustomerFixture()
     ada = try customers.customer(Self.name)
-    #expect(customers.send("POST", "passkeys/start", Self.password, by: ada).code == "unavailable")
-    try customers.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.passkeys)))
     let options = customers.send("POST", "passkeys/start", Self.password, by: ada)
     added = customers.send("POST", "passkeys", passkey.registration(options), by: ada)
     try #require(added.status == 200, "\(added.text)")

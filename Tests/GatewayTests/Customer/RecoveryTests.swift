@@ -35,10 +35,6 @@ struct RecoveryTests {
     try funds.venue.administer(.createAccount(sub))
   }
 
-  private func upgrade() throws {
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
-  }
-
   private func set(_ change: SetUser.Change) throws {
     let user = try customers.user(Self.name).id
     try venue.administer(.people(.setPerson(SetUser(user: user, change: change))))
@@ -71,7 +67,6 @@ struct RecoveryTests {
   }
 
   @Test func `a password change revokes withdrawal keys and keeps payees`() throws {
-    try upgrade()
     let body =
       #"{"current":"\#(CustomerFixture.password)","new":"\#(Self.newPassword)","code":"\#(funds.code())"}"#
     #expect(funds.send("POST", "password", body).status == 200)
@@ -80,10 +75,8 @@ struct RecoveryTests {
     #expect(try payees() == [FundsFixture.address, Self.recent])
   }
 
-  @Test(arguments: ["reset", "recoveryCode", "lostFactor", "lock", "unlock"])
+  @Test(arguments: ["reset", "recoveryCode", "lostFactor", "lock"])
   func `each kind of recovery also removes recent payees`(cause: String) throws {
-    if cause == "unlock" { try set(.state(.locked)) }
-    try upgrade()
     switch cause {
     case "reset": try resetPassword()
     case "recoveryCode":
@@ -92,8 +85,7 @@ struct RecoveryTests {
       #expect(customers.login(Self.name, code: code?.text, by: funds.ada).status == 200)
       #expect(funds.send("GET", "me").status == 200)
     case "lostFactor": try set(.factorEnds(true))
-    case "lock": try set(.state(.locked))
-    default: try set(.state(.active))
+    default: try set(.state(.locked))
     }
     #expect(livingKeys == [FundsFixture.tradingKey])
     #expect(try payees() == [FundsFixture.address])
@@ -104,10 +96,20 @@ struct RecoveryTests {
     #expect(try notices().count { $0.subject.hasSuffix("to protect your account") } == 3)
   }
 
+  @Test func `unlocking revokes a withdrawal key that was created during the lock`() throws {
+    try set(.state(.locked))
+    let key = String(repeating: "L", count: 64)
+    try venue.administer(
+      .createKey(
+        CreateKey(account: funds.account, permissions: [.withdraw], apiKey: key, sealedSecret: [])))
+    try set(.state(.active))
+    #expect(customers.directory.key(named: key)?.revoked == true)
+    #expect(livingKeys == [FundsFixture.tradingKey])
+  }
+
   @Test func `a reset cancels unclaimed withdrawals to the removed payees only`() throws {
     customers.advance(86_400)
     try funds.login()
-    try upgrade()
     let ids = try venue.model.payees(funds.account).map { payee in
       let response = funds.withdraw("0.1", to: Int64(payee.number))
       return try #require(response.json["id"]?.text, "\(response.text)")
@@ -116,15 +118,7 @@ struct RecoveryTests {
     #expect(try ids.map { try venue.model.withdrawal($0)?.state } == [.requested, .cancelled])
   }
 
-  @Test func `behaviour version 6 keeps keys and payees`() throws {
-    try resetPassword()
-    try set(.state(.locked))
-    #expect(livingKeys.count == 3)
-    #expect(try payees().count == 2)
-  }
-
   @Test func `the email about a new payee shows its address`() throws {
-    try upgrade()
     let address = "bc1q9h6tlmm3jq4xg2kdygjrsqtzq2n0yrf2493p83"
     _ = try funds.addPayee(address)
     let mail = try #require(try notices().last)

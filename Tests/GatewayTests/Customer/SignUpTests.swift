@@ -212,7 +212,7 @@ struct SignUpTests {
     #expect(recover.code == "unavailable")
     #expect(
       customers.send("GET", "venue", by: TestBrowser()).text
-        == #"{"signUp":"off","mail":false,"openID":null,"passkeySite":null,"notice":null}"#)
+        == #"{"signUp":"off","mail":false,"openID":null,"passkeySite":"localhost","notice":null}"#)
   }
 
   @Test func `a notice is public until it expires`() throws {

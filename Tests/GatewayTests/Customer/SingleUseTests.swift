@@ -15,10 +15,6 @@ struct SingleUseTests {
 
   init() throws { customers = try CustomerFixture(mails: true) }
 
-  private func upgrade() throws {
-    try customers.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
-  }
-
   private func beginFactor(_ browser: TestBrowser, code: String? = nil) -> Response {
     let code = code.map { #","code":"\#($0)""# } ?? ""
     return customers.send("POST", "factor", "{\(Self.password)\(code)}", by: browser)
@@ -37,7 +33,6 @@ struct SingleUseTests {
 
   @Test(arguments: [-30, 0, 30] as [Int64])
   func `the code that confirmed a factor does not log in`(ahead: Int64) throws {
-    try upgrade()
     let browser = try customers.customer(Self.name)
     let (status, code) = try confirm(beginFactor(browser), browser, ahead: ahead)
     #expect(status == 200)
@@ -46,7 +41,6 @@ struct SingleUseTests {
 
   @Test(arguments: [false, true])
   func `starting a factor setup consumes its code`(isRecoveryCode: Bool) throws {
-    try upgrade()
     let browser = try customers.customer(Self.name)
     let (factor, codes) = try customers.addFactor(browser)
     let code = isRecoveryCode ? codes[0] : factor.code(at: customers.venue.time)
@@ -57,17 +51,7 @@ struct SingleUseTests {
     #expect(try confirm(begun, browser, ahead: 30).status == 409)
   }
 
-  @Test(arguments: [false, true])
-  func `a setup from behaviour version 6 can be confirmed`(isUpgraded: Bool) throws {
-    let browser = try customers.customer(Self.name)
-    let (factor, _) = try customers.addFactor(browser)
-    let begun = beginFactor(browser, code: factor.code(at: customers.venue.time))
-    if isUpgraded { try upgrade() }
-    #expect(try confirm(begun, browser).status == 200)
-  }
-
   @Test func `the fifth wrong code of a factor setup ends the session`() throws {
-    try upgrade()
     let browser = try customers.customer(Self.name)
     let begun = beginFactor(browser)
     for _ in 0..<5 {
@@ -113,7 +97,6 @@ struct SingleUseTests {
 
   @Test(arguments: [false, true])
   func `a used sign-up link stays used when its address becomes free`(isErased: Bool) throws {
-    try upgrade()
     try customers.open(.open)
     let browser = TestBrowser()
     func requestLink() throws -> String {

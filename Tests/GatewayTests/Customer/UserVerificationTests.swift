@@ -15,7 +15,7 @@ import Wire
 
   /// When a passkey verifies its user.
   enum History: CaseIterable {
-    case never, atRegistration, atLogin, beforeTheUpgrade
+    case never, atRegistration, atLogin
   }
 
   private func register(_ funds: FundsFixture, flags: UInt8) throws -> TestPasskey {
@@ -47,21 +47,17 @@ import Wire
   @Test(arguments: History.allCases)
   func `a withdrawal needs verification once the passkey has shown it`(history: History) throws {
     let funds = try FundsFixture()
-    let version = Behaviour.verifiedPasskeys
-    let first = history == .beforeTheUpgrade ? version - 1 : version
-    try funds.venue.administer(.setBehaviour(SetBehaviour(version: first)))
     let passkey = try register(
-      funds, flags: [.atRegistration, .beforeTheUpgrade].contains(history) ? Self.pin : Self.touch)
+      funds, flags: history == .atRegistration ? Self.pin : Self.touch)
     let payee = try funds.payee()
     let login = sender(
       funds, "login", #"{"name":"ada@example.com","password":"\#(CustomerFixture.password)"}"#)
-    let flags = [.atLogin, .beforeTheUpgrade].contains(history) ? Self.pin : Self.touch
+    let flags = history == .atLogin ? Self.pin : Self.touch
     #expect(sign(passkey, flags, login) == ["preferred", nil])
-    try funds.venue.administer(.setBehaviour(SetBehaviour(version: version)))
 
     let withdraw = sender(funds, "withdrawals", #"{"payee":\#(payee),"amount":"0.1"}"#)
     let key = sender(funds, "keys", #"{"permissions":["withdraw"],"addresses":["203.0.113.7"]}"#)
-    let isKnown = [.atRegistration, .atLogin].contains(history)
+    let isKnown = history != .never
     for send in [withdraw, key] {
       #expect(
         sign(passkey, Self.touch, send)
@@ -78,7 +74,6 @@ import Wire
 
   @Test func `a passkey that cannot verify keeps working beside one that must`() throws {
     let funds = try FundsFixture()
-    try funds.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.verifiedPasskeys)))
     let passkeys = try [Self.touch, Self.pin].map { try register(funds, flags: $0) }
     let withdraw = sender(funds, "withdrawals", #"{"payee":\#(try funds.payee()),"amount":"0.1"}"#)
     #expect(

@@ -22,9 +22,6 @@ private final class FIXVenue {
 
   init() throws {
     venue = try Venue()
-    for version in venue.model.catalog.behaviour + 1...Behaviour.countdowns {
-      try venue.administer(.setBehaviour(SetBehaviour(version: version)))
-    }
     let key = CreateKey(
       account: RESTFixture.account, permissions: [.trade], apiKey: FIXClient.apiKey,
       sealedSecret: [], terms: FIXClient.keyTerms)
@@ -361,21 +358,6 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     // The client may have moved to another node, so its silence only stops the renewals.
     _ = try client.wait(seconds: 6)
     #expect(client.ending?.cause == .silence && fix.countdowns.count == 3)
-  }
-
-  @Test func `a session moves to its own countdown when the behaviour version rises`() throws {
-    let client = try fix.logOn("|8013=Y")
-    try fix.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.sessionCountdowns)))
-    try client.send("0")
-    _ = try client.wait(seconds: 5)
-    #expect(client.session.countdownID != 0)
-    // The account's countdown would cancel the orders if it had not been stopped.
-    for _ in 0..<4 {
-      fix.order("BUY")
-      try client.send("0")
-      _ = try client.wait(seconds: 5)
-    }
-    #expect(try fix.publish(to: client).map { $0[150] } == ["0", "0", "0", "0"])
   }
 
   @Test func `a client that does not read is not kept alive`() throws {

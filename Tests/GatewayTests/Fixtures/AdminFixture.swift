@@ -22,13 +22,12 @@ final class AdminFixture {
   /// The second factors of the operators who have accepted an invitation.
   private var factors: [String: TOTP] = [:]
 
-  /// - Parameter shared: the venue of another fixture, to use instead of a new one.
-  init(version: UInt32 = Behaviour.newest, venue shared: Venue? = nil) throws {
+  /// - Parameter shared: a venue to use instead of a new one.
+  init(venue shared: Venue? = nil) throws {
     venue = try shared ?? Venue()
     api = try #require(AdminAPI(token: Array(Self.token.utf8)))
     secrets = LoginSecretsTests.secrets
     start(with: secrets)
-    try venue.administer(.setBehaviour(SetBehaviour(version: version)))
   }
 
   /// Simulates a node restart with the given cluster secrets.

@@ -53,7 +53,6 @@ final class CustomerFixture {
   /// - Parameter mails: whether there is a mail server.
   init(mails: Bool = false, openID: OpenIDClient? = nil) throws {
     venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     var settings = GatewaySettings()
     settings.login = .loopback
     settings.relyingParty = RelyingParty(id: "localhost", name: "Castle")

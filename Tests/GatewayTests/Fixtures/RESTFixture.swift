@@ -40,6 +40,12 @@ struct RESTFixture {
   static let start: Int64 = 1_499_827_319_600_000
   static let timestamp = "1499827319559"
 
+  static var newestVersion: Event {
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
+    return .settingsChanged(settings)
+  }
+
   let api: RESTAPI
   let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
   var catalog = Catalog()
@@ -54,7 +60,7 @@ struct RESTFixture {
 
   /// The events that populate the catalog.
   var definitions: [Event] {
-    [.assetAdded(Self.btc), .assetAdded(Self.usdt), .assetAdded(Self.ltc)]
+    [Self.newestVersion, .assetAdded(Self.btc), .assetAdded(Self.usdt), .assetAdded(Self.ltc)]
       + [.symbolChanged(Self.btcusdt), .symbolChanged(Self.ltcbtc)]
       + [
         .accountChanged(

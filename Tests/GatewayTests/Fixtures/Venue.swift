@@ -34,12 +34,15 @@ final class Venue {
   /// The time used by the gateway and for entry timestamps.
   var time = RESTFixture.start
 
-  /// Two assets, BTCUSDT, and two accounts with 10 BTC and 1,000,000 USDT each.
   /// Runs once, between a request's next command and the step that follows it.
   var afterNextSubmit: ((Venue) -> Void)?
 
-  init() throws {
+  /// Two assets, BTCUSDT, and two accounts with 10 BTC and 1,000,000 USDT each.
+  ///
+  /// - Parameter version: an earlier one only serves to store old data. Call `upgrade` before sending a request.
+  init(version: UInt32 = Behaviour.newest) throws {
     model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
+    try administer(.setBehaviour(SetBehaviour(version: version)))
     for asset in [RESTFixture.btc, RESTFixture.usdt] {
       try administer(.addAsset(AddAsset(name: asset.name, scale: asset.scale)))
     }
@@ -80,6 +83,8 @@ final class Venue {
 
   /// Returns a catalog that later commands do not change. Copies of `model.catalog` share its directory.
   func frozenCatalog() throws -> Catalog { try Catalog(rows: rows) }
+
+  func upgrade() throws { try administer(.setBehaviour(SetBehaviour(version: Behaviour.newest))) }
 
   func administer(_ command: Command) throws {
     let reply = apply(command)

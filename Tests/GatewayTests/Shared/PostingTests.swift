@@ -45,7 +45,6 @@ import Wire
   {
     var random = SeededRandom(seed)
     let venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     for account in [Self.alice, Self.bob] {
       try venue.administer(.setTradeGroup(SetTradeGroup(account: account, group: TradeGroupID(7))))
     }
