@@ -1,8 +1,8 @@
 """Somebody trades: what they do shows in the table, the book, the chart and the balances, and agrees with the API."""
 
-from castle import Cluster, until
+from castle import until
 from desk import MODULES, PAINTED, Desk, Venue
-from playwright.sync_api import BrowserContext, expect
+from playwright.sync_api import expect
 
 
 def test_an_order_is_seen_filled_bit_by_bit_and_cancelled(desk: Desk, venue: Venue) -> None:
@@ -109,24 +109,6 @@ def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, v
     desk.page.locator("dialog").get_by_label("Price", exact=True).fill("50001")
     desk.answer()
     expect(note).to_contain_text("Order no longer open")
-
-
-def test_below_version_7_a_change_asks_first_and_reports_a_lost_order(context: BrowserContext) -> None:
-    cluster = Cluster(1)
-    with cluster.environment(lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "6"}), cluster:
-        venue = Venue(cluster, cluster.client_ports[0])
-        customer = venue.customer()
-        desk = Desk(context.new_page(), venue.url).open().log_in(customer)
-        customer.order("BTCUSDT", "SELL", price="70000", quantity="6")
-        change(desk, "70000", "11")
-        question = desk.page.locator("dialog", has_text="yours stays cancelled")
-        question.get_by_role("button", name="Back").click()
-        expect(question).to_have_count(0)
-        assert len(customer.get("/api/v3/openOrders")) == 1
-        change(desk, "70000", "11")
-        desk.page.get_by_role("button", name="Cancel and replace").click()
-        desk.told("Order cancelled, not replacedThe new order was rejected. Insufficient balance.")
-        assert len(desk.notes()) == 1 and not customer.get("/api/v3/openOrders") and not desk.complaints
 
 
 def test_a_double_click_places_one_order_and_its_confirmation_replaces_an_error(desk: Desk, venue: Venue) -> None:

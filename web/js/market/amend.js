@@ -5,7 +5,6 @@ import { isStop } from './orders.js';
 import { change, newID } from './trade.js';
 
 /** @typedef {import('./orders.js').Order} Order */
-/** @typedef {import('./trade.js').Outcome} Outcome */
 
 /** @typedef {Pick<Order, 'price' | 'amount' | 'stop' | 'trail'>} Terms */
 
@@ -27,9 +26,8 @@ function typeOf(order, { price }) {
 /**
  * Changes an order. A smaller amount alone keeps its place in the queue; any other change replaces it.
  * @param {Order} order @param {Terms} terms
- * @param {'ALL_OR_NOTHING' | 'STOP_ON_FAILURE'} mode STOP_ON_FAILURE loses the order if the new one is rejected
  */
-export function amend(order, terms, mode) {
+export function amend(order, terms) {
   const own = { symbol: order.symbol, newClientOrderId: newID() };
   if (keepsPlace(order, terms)) {
     return change('PUT', '/api/v3/order/amend/keepPriority', {
@@ -45,7 +43,7 @@ export function amend(order, terms, mode) {
     side: order.side,
     type: typeOf(order, terms),
     quantity: plain(left),
-    cancelReplaceMode: mode,
+    cancelReplaceMode: 'ALL_OR_NOTHING',
     cancelOrderId: String(order.id),
   };
   if (terms.price > 0n) params.price = plain(terms.price);
@@ -59,13 +57,3 @@ export function amend(order, terms, mode) {
   if (order.shown > 0n) params.icebergQty = plain(order.shown < left ? order.shown : left);
   return change('POST', '/api/v3/order/cancelReplace', params);
 }
-
-/**
- * Whether the exchange rejected ALL_OR_NOTHING because it is below behaviour version 7 (-1020), or because the node is
- * an older release (-1130).
- * @param {Outcome} outcome
- */
-export const lacksAllOrNothing = (outcome) =>
-  outcome.result === 'refused' &&
-  (outcome.error.code === -1020 || outcome.error.code === -1130) &&
-  outcome.error.message.includes('cancelReplaceMode');

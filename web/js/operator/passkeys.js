@@ -55,8 +55,8 @@ export function passkeys() {
     tools,
     async load() {
       const { site, passkeys } = await read('passkeys');
-      tools.hidden = !site || !worksHere(site);
-      const note = !site ? w.unavailable : tools.hidden ? w.otherSite(site) : '';
+      tools.hidden = !worksHere(site);
+      const note = tools.hidden ? w.otherSite(site) : '';
       return { items: /** @type {Passkey[]} */ (passkeys), note };
     },
     cells: (one) => [

@@ -175,7 +175,6 @@ export const words = {
       known: 'This device already has a passkey for you.',
       unsupported: 'This browser or device does not support the passkeys that the exchange accepts.',
     },
-    unavailable: 'Passkeys need behaviour version 14.',
     otherSite: /** @param {string} site */ (site) =>
       `Passkeys work only if the console is opened at ${site}. The node’s admin-passkey-rp-id sets this name.`,
   },

@@ -6,8 +6,7 @@ import { span } from '../core/time.js';
 import { has, t } from './text.js';
 
 /**
- * Returns the message for an error's key. An older node sends no key, and a newer one may send an unknown key; both
- * give the English text.
+ * Returns the message for an error's key. A newer node may send an unknown key, which gives the English text.
  * @param {import('../net/request.js').Refused} error
  */
 export function rejection({ key, values, message, retryAfter }) {

@@ -3,7 +3,7 @@
 
 import { ONE, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
-import { amend, keepsPlace, lacksAllOrNothing } from '../market/amend.js';
+import { amend, keepsPlace } from '../market/amend.js';
 import { stopLimit } from '../market/draft.js';
 import { needTickers } from '../market/feed.js';
 import { isStop } from '../market/orders.js';
@@ -12,12 +12,11 @@ import { store } from '../market/state.js';
 import { canChange, legsOf } from '../market/trade.js';
 import { t } from '../text/more.js';
 import { brokenRule, rejection } from '../text/problems.js';
-import { ask } from './confirm.js';
 import { worstText } from './facts.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
 import { orderText } from './lists.js';
-import { LONG, clearResult, note, tellUnknown } from './messages.js';
+import { note, tellUnknown } from './messages.js';
 import { tellAccepted } from './outcomes.js';
 import { doubtsOf } from './review.js';
 import { signin } from './signin.js';
@@ -57,36 +56,16 @@ const latest = (order) => state.orders.get(order.id) ?? order;
  * @returns {Refused | void} the rejection, if it was not reported
  */
 function tellChange(order, market, outcome) {
-  const about = `change ${order.id}`;
   if (outcome.result === 'done') return tellAccepted(t('amend.changed'), order, market, outcome.body.newOrderResponse);
-  if (outcome.result === 'unknown') return tellUnknown(orderText(order, order.symbol), about);
-  const halves = outcome.error.body?.data;
-  const isCancelled = halves?.cancelResult === 'SUCCESS';
-  const failed = isCancelled ? halves.newOrderResponse : halves?.cancelResponse;
-  const error = Object.assign(outcome.error, failed && { code: failed.code, message: failed.msg });
-  if (isCancelled) {
-    clearResult();
-    note('bad', t('amend.notReplaced'), t('amend.notReplacedText', { reason: rejection(error) }), LONG, about);
-  } else if (error.key === 'rejected.closed' || (state.session && !state.orders.has(order.id))) {
+  if (outcome.result === 'unknown') return tellUnknown(orderText(order, order.symbol), `change ${order.id}`);
+  const { error } = outcome;
+  if (error.key === 'rejected.closed' || (state.session && !state.orders.has(order.id))) {
     note('bad', t('amend.notOpen'), t('amend.notOpenText'), 10_000);
   } else if (error.key === 'rejected.restricted') {
     note('bad', t('form.failed'), t('amend.triggered'), 10_000);
   } else {
     return error;
   }
-}
-
-/**
- * Sends the change. If the exchange cannot replace an order atomically, the user decides whether to risk the order.
- * @param {Order} order @param {Terms} terms
- * @returns {Promise<import('../market/trade.js').Outcome | undefined>} `undefined` if the user declines
- */
-async function apply(order, terms) {
-  const outcome = await amend(latest(order), terms, 'ALL_OR_NOTHING');
-  if (!lacksAllOrNothing(outcome)) return outcome;
-  const body = [el('p', { class: 'doubt' }, t('amend.twoStepsText'))];
-  if (!(await ask({ title: t('amend.twoSteps'), body, yes: t('amend.twoStepsYes') }))) return undefined;
-  return amend(latest(order), terms, 'STOP_ON_FAILURE');
 }
 
 /**
@@ -197,8 +176,7 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
       if (!state.session) return (signin(), false);
       if (waits && latest(order).isWorking) return note('bad', t('form.failed'), t('amend.triggered'), 10_000);
       wanted.price ||= worst;
-      const outcome = await apply(order, wanted);
-      if (!outcome) return false;
+      const outcome = await amend(latest(order), wanted);
       const error = tellChange({ ...order, ...wanted }, market, outcome);
       if (error && dialog.open) throw error;
       return error && note('bad', t('form.failed'), rejection(error), 10_000);
