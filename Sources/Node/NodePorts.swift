@@ -216,9 +216,7 @@ struct NodePorts {
       known.isEmpty ? [Array("castle: no cluster secret".utf8)] : known, next: settings.nextSecrets,
       genesisHash: genesisHash
     ) {
-      // Below this version, older nodes must still be able to decrypt API secrets.
-      guard shared.status.withLock({ $0.behaviour }) >= Behaviour.users else { return nil }
-      return shared.catalog.withLock { $0.directory.secret }
+      shared.catalog.withLock { $0.directory.secret }
     }
     let name = shared.catalog.withLock { $0.directory.secret }
     if let problem = secrets.problem(withCurrent: name) { throw SettingError(problem) }

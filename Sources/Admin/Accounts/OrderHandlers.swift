@@ -16,8 +16,6 @@ struct OrderHandlers: AdminHandlers {
   let context: AdminContext
 
   private static let ordersPerPageMax: Int64 = 1_000
-  /// The number of orders after which a delisting request ends, so that it meets its deadline.
-  private static let ordersPerDelisting = 100
 
   /// Lists open orders: `?account=A&symbol=S&after=ID&limit=N`. Each has its account and the format
   /// of `GET /api/v3/order`. `next` is the account id to pass as `after` for the next page.
@@ -105,27 +103,6 @@ struct OrderHandlers: AdminHandlers {
         AdminFailure(503, "not executed: the open orders could not be read")))
   }
 
-  /// Delists a symbol below `Behaviour.auctions`: sets its status to BREAK, then cancels a batch of its open orders.
-  func delist(_ symbol: SymbolInfo, after: AccountID?) -> Action {
-    let sweep = Action.withState { model in
-      let (groups, next) = model.orderGroups(
-        on: symbol.id, after: after, limit: Self.ordersPerDelisting)
-      return cancel(groups[...]) { count in
-        .respond(
-          .json { w in
-            w.object { w in
-              w.field("name", symbol.name)
-              w.field("cancelled", count)
-              w.field("next", optional: next?.value)
-            }
-          })
-      }
-    }
-    guard symbol.status != .break else { return sweep }
-    let close = SetSymbolStatus(symbol: symbol.id, status: .break)
-    return context.submit(.setSymbolStatus(close)) { _, _ in Self.unfinished(sweep) }
-  }
-
   // MARK: Cancelling
 
   private static func cancelled(_ count: Int, of account: AccountInfo) -> Action {
@@ -136,16 +113,6 @@ struct OrderHandlers: AdminHandlers {
           w.field("cancelled", count)
         }
       })
-  }
-
-  /// Below `Behaviour.users`, only API keys can cancel orders.
-  private static var behaviourTooOld: Action {
-    .respond(
-      AdminResponse.error(
-        AdminFailure(
-          409,
-          "cancelling orders requires behaviour version \(Behaviour.users); see 'exctl settings behaviour'"
-        )))
   }
 
   /// Cancels one order. The engine also cancels the other orders of its list.
@@ -161,13 +128,8 @@ struct OrderHandlers: AdminHandlers {
       404, "\(account.name) has no open order \(order.value) on this symbol")
     return context.submit(
       .cancelOrder(cancel),
-      rejected: { rejection in
-        switch rejection {
-        case .orderUnknown: .respond(AdminResponse.error(closed))
-        case .keyUnknown: Self.behaviourTooOld
-        default: nil
-        }
-      }, then: { _, _ in Self.cancelled(1, of: account) })
+      rejected: { $0 == .orderUnknown ? .respond(AdminResponse.error(closed)) : nil },
+      then: { _, _ in Self.cancelled(1, of: account) })
   }
 
   /// Cancels one target at a time, and continues with the number of cancelled orders.
@@ -180,13 +142,9 @@ struct OrderHandlers: AdminHandlers {
       cancelClientOrderID: ShortText(Random.alphanumeric(22)) ?? .empty)
     return context.submit(
       .cancelAllOrders(cancel),
-      rejected: { rejection in
-        switch rejection {
+      rejected: {
         // The orders were filled or cancelled in the meantime.
-        case .noOpenOrders: self.cancel(targets.dropFirst(), count: count, then: then)
-        case .keyUnknown: Self.behaviourTooOld
-        default: nil
-        }
+        $0 == .noOpenOrders ? self.cancel(targets.dropFirst(), count: count, then: then) : nil
       },
       then: { reply, _ in
         guard case .cancelledAll(let orders, _) = reply else {

@@ -20,16 +20,12 @@ extension Checklist {
 
   mutating func checkProtection(_ model: ReadModel) throws {
     let open = model.catalog.symbols.filter(\.isOpenOrOpening)
-    let needed = Behaviour.protectedStops
-    let isAvailable = model.catalog.behaviour >= needed
-    let upgrade = isAvailable ? "" : "`exctl settings behaviour \(needed)`, and then "
     func remedy(_ name: String) -> String {
-      "Run \(upgrade)`exctl symbol protect \(name) --price PRICE` with the current market price."
+      "Run `exctl symbol protect \(name) --price PRICE` with the current market price."
     }
     warn(
-      .protection, of: open.filter { !isAvailable || $0.filters.rules.volatilityBand == 0 },
+      .protection, of: open.filter { $0.filters.rules.volatilityBand == 0 },
       { "Stop orders and market orders on \($0) can trade at any price." }, remedy)
-    guard isAvailable else { return }
     var (unanchored, stuck) = ([SymbolInfo](), [SymbolInfo]())
     for symbol in open where symbol.filters.rules.volatilityBand > 0 {
       guard let anchor = try model.anchorPrice(symbol) else {

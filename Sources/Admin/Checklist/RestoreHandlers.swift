@@ -40,7 +40,7 @@ struct RestoreHandlers: AdminHandlers {
       guard let step = ConfirmRestore.Step.allCases.first(where: { "\($0)" == name }), step != .open
       else { throw fields.invalid("step", "must be network, deposits, manual or access") }
       let network = step.hasNetwork ? try fields.networkName() : ""
-      return (step, network, try fields.note(at: context.catalog.behaviour))
+      return (step, network, try fields.note())
     }
     return try write(step, network, note)
   }
@@ -48,7 +48,7 @@ struct RestoreHandlers: AdminHandlers {
   /// Lets customers return: `{note?}`.
   func open() throws(AdminRequestError) -> Action {
     let note = try context.readBody { fields throws(AdminFailure) in
-      try fields.note(at: context.catalog.behaviour)
+      try fields.note()
     }
     return try write(.open, "", note)
   }

@@ -11,8 +11,6 @@ struct Assignment: Sendable {
   let transaction: String
   let output: UInt32
   let amount: Int64
-  /// Whether only an equal transaction id names the same deposit.
-  let isExact: Bool
   private let evenIfDismissed: Bool
 
   init(_ fields: inout AdminFields, _ context: AdminContext) throws(AdminFailure) {
@@ -20,9 +18,8 @@ struct Assignment: Sendable {
     guard let terms = context.catalog.network(asset.id, name) else {
       throw fields.invalid("network", "is not a network of \(asset.name): \(name)")
     }
-    let behaviour = context.catalog.behaviour
-    (network, isExact) = (terms, terms.isBank && behaviour >= Behaviour.exactBankIDs)
-    transaction = terms.normalised(transaction: try fields.text("txId"), at: behaviour)
+    network = terms
+    transaction = terms.normalised(transaction: try fields.text("txId"))
     guard isPrintable(transaction, 1...CommandCodec.Limit.address) else {
       throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
     }
@@ -34,14 +31,14 @@ struct Assignment: Sendable {
 
   /// The id under which an earlier version has recorded a bank's report.
   var oldID: String {
-    isExact
+    network.isBank
       ? id(of: TransactionID.normalised(TransactionID.shortened(bankID: transaction)), output) : id
   }
 
-  /// A reported deposit's id depends on how the connector spelled the transaction id.
+  /// A reported deposit's id depends on how the connector spelled the transaction id. A bank's id is exact.
   private var spellings: [String] {
     let plain = TransactionID.normalised(transaction)
-    return isExact ? [transaction] : [plain, transaction, "0x" + plain, plain.uppercased()]
+    return network.isBank ? [transaction] : [plain, transaction, "0x" + plain, plain.uppercased()]
   }
 
   private func id(of spelling: String, _ output: UInt32) -> String {
@@ -52,13 +49,7 @@ struct Assignment: Sendable {
   func conflict(with funds: ManualMovement, _ found: [UntaggedDeposit], _ model: ReadModel) throws
     -> AdminFailure?
   {
-    var known = try spellings.compactMap { try model.deposit(self.id(of: $0, output)) }
-    // Without exact ids, the engine would not compare this output with a transfer that an operator has booked.
-    if network.isBank, !isExact, let booked = try model.deposit(self.id(of: transaction, 0)),
-      booked.amount == amount
-    {
-      known.append(booked)
-    }
+    let known = try spellings.compactMap { try model.deposit(self.id(of: $0, output)) }
     if let known = known.first {
       let owner = model.catalog.accountName(known.account)
       return AdminFailure(409, "txId was already reported as a deposit of \(owner)")

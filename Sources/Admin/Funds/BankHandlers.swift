@@ -25,7 +25,7 @@ struct BankHandlers: AdminHandlers {
           "must be a bank network that takes deposits of \(asset.name), not \(networkName)")
       }
       let (typed, amount) = (try fields.text("txId"), try fields.amount(of: asset))
-      let transaction = network.normalised(transaction: typed, at: context.catalog.behaviour)
+      let transaction = network.normalised(transaction: typed)
       guard isPrintable(transaction, 1...CommandCodec.Limit.address),
         transaction.contains(where: { $0.isLetter || $0.isNumber })
       else {

@@ -34,7 +34,6 @@ struct CorrectionHandlers: AdminHandlers {
   /// `{id, corrects, asset, amount, from?, to or recall, note?, dryRun?}` ->
   /// `{id, corrects, asset, amount, from, to, originalAmount, repeated}`. `from` or `to` is null for the bank or chain.
   func book() throws(AdminRequestError) -> Action {
-    try context.require(behaviour: Behaviour.corrections, "a correction cannot be booked")
     try context.requireFreshCatalog()
     var (request, from, to, isDryRun) = try context.readBody { fields throws(AdminFailure) in
       let text = PastedText.word(try fields.text("corrects"))
@@ -49,7 +48,7 @@ struct CorrectionHandlers: AdminHandlers {
       }
       let request = Request(
         id: try fields.movementID(), original: original, asset: asset,
-        amount: try fields.amount(of: asset), note: try fields.note(at: context.catalog.behaviour))
+        amount: try fields.amount(of: asset), note: try fields.note())
       return (
         request, try fields.optionalAccountName("from"), to,
         try fields.optionalFlag("dryRun") ?? false

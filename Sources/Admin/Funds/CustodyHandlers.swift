@@ -42,7 +42,7 @@ struct CustodyHandlers: AdminHandlers {
       let (name, texts) = (try fields.networkName(), try Self.texts(&fields, maximum: maximum))
       // An address serves every asset on its chain.
       for network in context.catalog.networks where network.name == name {
-        for address in texts { try network.requireFormat(address, at: context.catalog.behaviour) }
+        for address in texts { try network.requireFormat(address) }
       }
       return (name, texts)
     }
@@ -134,7 +134,7 @@ struct CustodyHandlers: AdminHandlers {
       let terms = context.catalog.network(asset.id, network)
       return ReportDeposit(
         network: network,
-        transaction: terms?.normalised(transaction: id, at: context.catalog.behaviour) ?? id,
+        transaction: terms?.normalised(transaction: id) ?? id,
         output: try fields.output() ?? 0,
         address: try fields.word("address", 1...CommandCodec.Limit.address),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address),
@@ -165,8 +165,7 @@ struct CustodyHandlers: AdminHandlers {
       })
   }
 
-  /// Writes an audit record for a report that contradicts a credited deposit. This is needed below
-  /// `Behaviour.custodyChecks`, where the engine records no reversal.
+  /// Writes an audit record for a report that contradicts a credited deposit, if the engine could record no reversal.
   private func noteVanished(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .depositCredited else { return nil }
     let note = AuditNote(
@@ -179,8 +178,7 @@ struct CustodyHandlers: AdminHandlers {
 
   /// Queues a deposit without a valid tag for review. The connector gets the rejection only once it is recorded.
   private func noteUntagged(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
-    guard rejection == .addressUnknown, context.status.replica.behaviour >= Behaviour.chainCustody
-    else { return nil }
+    guard rejection == .addressUnknown else { return nil }
     let rejected = AdminResponse.rejected(rejection)
     return .withState { model in
       guard try UntaggedDeposit.isQueued(report, model) else { return .respond(rejected) }

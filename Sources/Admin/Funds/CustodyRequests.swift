@@ -101,8 +101,8 @@ extension AdminFields {
 
 extension Network {
   /// Rejects an address that does not have the network's format.
-  func requireFormat(_ address: String, at behaviour: UInt32) throws(AdminFailure) {
-    guard !rejectsAsZero(address, at: behaviour) else {
+  func requireFormat(_ address: String) throws(AdminFailure) {
+    guard !rejectsAsZero(address) else {
       throw AdminFailure(400, "\(address) is the zero address, whose funds are lost; use another")
     }
     guard !hasFormat(address) else { return }

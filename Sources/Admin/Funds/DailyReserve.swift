@@ -41,9 +41,7 @@ struct DailyReserve {
 
   /// Returns whether a report at `time` is the first of a new day.
   static func isDue(_ asset: AssetID, _ model: ReadModel, at time: Int64) throws -> Bool {
-    guard model.catalog.behaviour >= Behaviour.readableAudit,
-      let last = try model.newestReport(of: asset)
-    else { return false }
+    guard let last = try model.newestReport(of: asset) else { return false }
     return last / microsecondsPerDay < time / microsecondsPerDay
   }
 

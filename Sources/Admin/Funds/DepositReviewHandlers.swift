@@ -24,7 +24,7 @@ struct DepositReviewHandlers: AdminHandlers {
     let review = try context.readBody { fields throws(AdminFailure) in
       ReviewDeposit(
         id: try fields.movementID(), action: action,
-        note: try fields.note(at: context.catalog.behaviour))
+        note: try fields.note())
     }
     return submit(review)
   }
@@ -34,7 +34,7 @@ struct DepositReviewHandlers: AdminHandlers {
     let review = try context.readBody { fields throws(AdminFailure) in
       ReviewDeposit(
         id: try fields.movementID(), action: .return,
-        note: try fields.note(at: context.catalog.behaviour),
+        note: try fields.note(),
         address: PlainText.trimmed(try fields.text("address")),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address))
     }
@@ -45,7 +45,7 @@ struct DepositReviewHandlers: AdminHandlers {
       var review = review
       review.address = network.normalised(address: review.address)
       do throws(FundsRejection) {
-        try network.check(newAddress: review.address, tag: review.tag, at: model.catalog.behaviour)
+        try network.check(newAddress: review.address, tag: review.tag)
       } catch {
         return .respond(AdminResponse.error(AdminFailure(400, error.error.message)))
       }

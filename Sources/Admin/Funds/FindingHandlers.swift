@@ -43,22 +43,22 @@ struct FindingHandlers: AdminHandlers {
         network: network, id: id, text: text,
         isDismissible: try fields.optionalFlag("dismissible") ?? true)
     }
-    return try write(.reportFinding(finding), finding.network, finding.id)
+    return write(.reportFinding(finding), finding.network, finding.id)
   }
 
   func remove() throws(AdminRequestError) -> Action {
     let (network, id) = try context.readBody { fields throws(AdminFailure) in try Self.name(&fields)
     }
-    return try write(.removeFinding(network: network, id: id), network, id)
+    return write(.removeFinding(network: network, id: id), network, id)
   }
 
   /// Dismisses `{network, id, note?}`.
   func dismiss() throws(AdminRequestError) -> Action {
     let (network, id, note) = try context.readBody { fields throws(AdminFailure) in
       let (network, id) = try Self.name(&fields)
-      return (network, id, try fields.note(at: context.catalog.behaviour))
+      return (network, id, try fields.note())
     }
-    let dismissal = try write(.dismissFinding(network: network, id: id, note: note), network, id)
+    let dismissal = write(.dismissFinding(network: network, id: id, note: note), network, id)
     return .withState { model in
       guard let finding = try model.findings(network: network).first(where: { $0.id == id }) else {
         let problem =
@@ -77,11 +77,8 @@ struct FindingHandlers: AdminHandlers {
     (try fields.networkName(), try fields.word("id", 1...CommandCodec.Limit.address))
   }
 
-  private func write(_ command: CustodyCommand, _ network: String, _ id: String)
-    throws(AdminRequestError) -> Action
-  {
-    try context.require(behaviour: Behaviour.custodyNotes, "findings are not stored")
-    return context.write(.money(.custody(command))) { _, w in
+  private func write(_ command: CustodyCommand, _ network: String, _ id: String) -> Action {
+    context.write(.money(.custody(command))) { _, w in
       w.field("network", network)
       w.field("id", id)
     }

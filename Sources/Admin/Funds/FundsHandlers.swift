@@ -114,7 +114,7 @@ struct FundsHandlers: AdminHandlers {
           "address", "must be 1 to 128 printable ASCII characters without spaces")
       }
       try context.catalog.network(asset.id, network)?.requireFormat(
-        address, at: context.catalog.behaviour)
+        address)
       return RequestWithdrawal(
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
         network: network, address: address, id: try fields.movementID())
@@ -152,7 +152,7 @@ struct FundsHandlers: AdminHandlers {
     let move = try context.readBody { fields throws(AdminFailure) in
       MoveWithdrawal(
         account: .operator, id: try fields.movementID(), state: state,
-        note: try fields.note(at: context.catalog.behaviour))
+        note: try fields.note())
     }
     return context.write(.moveWithdrawal(move)) { reply, w in
       w.field("id", move.id)
@@ -163,7 +163,7 @@ struct FundsHandlers: AdminHandlers {
   /// Releases the claim on the unsent withdrawal `{id, note?}`, so that any connector can claim it.
   func release() throws(AdminRequestError) -> Action {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
+      (try fields.movementID(), try fields.note())
     }
     return context.write(.money(.release(id: id, note: note))) { reply, w in
       w.field("id", id)

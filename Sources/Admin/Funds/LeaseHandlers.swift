@@ -14,7 +14,6 @@ struct LeaseHandlers: AdminHandlers {
 
   /// Takes or renews `{network, holder, process, seconds, starting?, reconciling?, caughtUp?}`. Returns `{behind}`.
   func hold() throws(AdminRequestError) -> Action {
-    try context.require(behaviour: Behaviour.recordedRestores, "connectors have no lease")
     let request = try context.readBody { fields throws(AdminFailure) in
       let seconds = HoldLease.secondsRange
       var request = HoldLease(

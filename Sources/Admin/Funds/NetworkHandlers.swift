@@ -131,7 +131,7 @@ struct NetworkHandlers: AdminHandlers {
         "sharedAddress", "must be the exchange's IBAN, because the network takes bank transfers")
     }
     if !network.sharedAddress.isEmpty {
-      try network.requireFormat(network.sharedAddress, at: context.catalog.behaviour)
+      try network.requireFormat(network.sharedAddress)
     }
     try set("addressPattern", \.addressPattern)
     try set("tagPattern", \.tagPattern)

@@ -176,7 +176,7 @@ struct PaymentHandlers: AdminHandlers {
         + "chain, and then give the transaction hash or run 'exctl withdrawal release'")
   }
 
-  /// Reads a report. One without the fields of `Behaviour.chainCustody` becomes a command that every version knows.
+  /// Reads a report. One that only changes the state, as for a payment by hand, becomes a `MoveWithdrawal`.
   private static func command(_ state: WithdrawalState, _ fields: inout AdminFields)
     throws(AdminFailure) -> (ReportPayment, Command)
   {
@@ -186,8 +186,12 @@ struct PaymentHandlers: AdminHandlers {
       id: try fields.movementID(), isConfirmed: isConfirmed,
       transaction: try fields.word("txId", length), output: try fields.output(),
       replaces: isConfirmed ? "" : try fields.word("replaces", length))
-    // This note may stand for the transaction id, so it stays ASCII.
-    let note = try fields.note(at: Behaviour.first)
+    // This note may stand for the transaction id, so it must be one ASCII word.
+    let note = (try fields.optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
+      .joined(separator: "-")
+    guard isPrintable(note, length) else {
+      throw fields.invalid("note", "must be up to \(length.upperBound) characters, all ASCII")
+    }
     if !isConfirmed, payment.transaction.isEmpty { payment.transaction = note }
     if payment.output == nil, payment.replaces.isEmpty, !isConfirmed || payment.transaction.isEmpty
     {

@@ -41,10 +41,9 @@ struct ReversalHandlers: AdminHandlers {
   /// Clears an open reversal: `{id, note?}` -> `{id, cleared}`.
   func clearReversal() throws(AdminRequestError) -> Action {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
+      (try fields.movementID(), try fields.note())
     }
     return .withState { model in
-      // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the command.
       guard try model.reversal(id) != nil else {
         return .respond(AdminResponse.rejected(.reversalUnknown))
       }

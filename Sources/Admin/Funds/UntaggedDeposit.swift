@@ -53,7 +53,7 @@ struct UntaggedDeposit {
     guard let network = model.catalog.network(report.asset, report.network) else { return nil }
     let isConfirmed = report.confirmations >= network.confirmations
     let status = report.isGone ? "gone" : isConfirmed ? "confirmed" : "unconfirmed"
-    let isExact = network.isBank && model.catalog.behaviour >= Behaviour.exactBankIDs
+    let isExact = network.isBank
     let id = id(
       network: report.network,
       transaction: isExact ? report.transaction : TransactionID.normalised(report.transaction),

@@ -45,7 +45,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
   /// Removes a deposit from the list without moving funds: `{id, note?}` -> `{id, dismissed}`.
   func dismiss() throws(AdminRequestError) -> Action {
     let (id, reason) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
+      (try fields.movementID(), try fields.note())
     }
     return UntaggedDeposit.scan(ids: [id]).run { records, model in
       guard try !UntaggedDeposit.queue(records, model).isEmpty else {
@@ -67,8 +67,6 @@ struct UntaggedDepositHandlers: AdminHandlers {
 
   /// `{account, asset, network, txId, output?, amount, evenIfDismissed?}` -> `{id, account, repeated}`.
   func assign() throws(AdminRequestError) -> Action {
-    // Earlier versions do not recognise a connector's later report of the same output.
-    try context.require(behaviour: Behaviour.chainCustody, "a deposit cannot be assigned")
     try context.requireFreshCatalog()
     let (name, assignment) = try context.readBody { fields throws(AdminFailure) in
       (try fields.accountName("account"), try Assignment(&fields, context))
@@ -81,8 +79,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
       if let conflict = try assignment.conflict(with: funds, found, model) {
         return .respond(AdminResponse.error(conflict))
       }
-      guard try terms.isBank && !model.isDepositBooked(funds.id), output == 0 || assignment.isExact
-      else {
+      guard try terms.isBank && !model.isDepositBooked(funds.id) else {
         return try submit(funds, to: account.name, model)
       }
       // A manual movement would keep only a hash, in which the engine cannot recognise other spellings of the id.

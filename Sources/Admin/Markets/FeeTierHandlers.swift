@@ -40,7 +40,6 @@ struct FeeTierHandlers: AdminHandlers {
   /// Sets the schedule from `{asset, tiers: [{volume, maker, taker}], symbols?, exceptSymbols?}`.
   /// Without `symbols`, all symbols except `exceptSymbols` use it. `{none: true}` removes it.
   func setSchedule() throws(AdminRequestError) -> Action {
-    try context.require(behaviour: Behaviour.feeTiers, "fee tiers cannot be set")
     var schedule = FeeSchedule.none
     if let draft = try context.readBody(Draft.read) {
       let asset = try context.asset(PlainText.trimmed(draft.asset))

@@ -56,12 +56,6 @@ struct MarketHandlers: AdminHandlers {
       }
       return symbol
     }
-    if symbol.protection != nil {
-      try context.require(behaviour: Behaviour.protectedStops, "a market cannot be protected")
-    }
-    if symbol.isHalted {
-      try context.requireSymbolCorrections("a symbol cannot be added in the halted state")
-    }
     guard symbol.auction == nil, symbol.protection == nil else {
       return context.submit(.addSymbol(symbol)) { reply, _ in
         guard case .symbol(let id) = reply else { return .respond(AdminResponse.unreadable) }

@@ -15,7 +15,6 @@ struct ProtectionHandlers: AdminHandlers {
   func protect(_ name: String) throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
     let symbol = try context.symbol(name)
-    try context.require(behaviour: Behaviour.protectedStops, "a market cannot be protected")
     let protection = try context.readBody { fields throws(AdminFailure) in
       try fields.protection(
         of: symbol.filters, selfTrade: symbol.selfTrade.standard,

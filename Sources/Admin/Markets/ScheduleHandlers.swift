@@ -1,6 +1,6 @@
 // ScheduleHandlers: admin routes that open a market with a call auction and that delist it, now or at a set time.
 //
-// Not here: delisting below `Behaviour.auctions` (OrderHandlers), the rules (Engine).
+// Not here: the rules (Engine).
 
 import Gateway
 import Market
@@ -17,7 +17,6 @@ struct ScheduleHandlers: AdminHandlers {
       try fields.callPeriod(now: context.time)
     }
     let symbol = try context.symbol(name)
-    try context.require(behaviour: Behaviour.auctions, "an auction cannot start")
     return context.submit(.startAuction(StartAuction(symbol: symbol.id, period: period))) { _, _ in
       Self.show(symbol.id, MarketHandlers.write(scheduleOf:_:to:))
     }
@@ -46,7 +45,6 @@ struct ScheduleHandlers: AdminHandlers {
     try context.requireFreshCatalog()
     let symbol = try context.symbol(name)
     if time != nil || cancels {
-      try context.require(behaviour: Behaviour.auctions, "a delisting cannot be scheduled")
       guard symbol.status != .break || symbol.schedule.delistsAt != 0 else {
         throw .failure(AdminFailure(409, "\(symbol.name) is already delisted; reopen it first"))
       }
@@ -58,12 +56,7 @@ struct ScheduleHandlers: AdminHandlers {
       throw .failure(
         AdminFailure(409, "\(symbol.name) was reopened during the delisting; delist it again"))
     }
-    // A cursor above 0 belongs to a delisting that began before the behaviour version was raised.
-    guard context.catalog.behaviour >= Behaviour.auctions, after ?? 0 == 0 else {
-      return OrderHandlers(context: context).delist(
-        symbol, after: after.map { AccountID(UInt64($0)) })
-    }
-    guard after == nil else { return Self.showProgress(symbol.id, expired: 0) }
+    guard after != 0 else { return Self.showProgress(symbol.id, expired: 0) }
     return context.submit(.delistSymbol(DelistSymbol(symbol: symbol.id, time: 0))) { reply, _ in
       guard case .delisted(let count) = reply else { return .respond(AdminResponse.unreadable) }
       return Self.showProgress(symbol.id, expired: count)

@@ -57,7 +57,7 @@ struct SymbolHandlers: AdminHandlers {
         old.filters, &fields, baseScale: Int(base.scale), quoteScale: Int(quote.scale))
       return (filters, try fields.optionalFlag("dryRun") ?? false)
     }
-    let sizeError = try sizeError(old, filters)
+    let sizeError = sizeError(old, filters)
     if isDryRun { return FilterPreview(symbol: old, filters: filters).count(rejection: sizeError) }
     let command = Command.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))
     let writeSymbol: @Sendable (inout JSONWriter) -> Void = { w in
@@ -81,18 +81,8 @@ struct SymbolHandlers: AdminHandlers {
   }
 
   /// Returns the error for new tick and step sizes that orders stand in the way of, or `nil` if none can.
-  private func sizeError(_ symbol: SymbolInfo, _ new: SymbolFilters) throws(AdminRequestError)
-    -> Response?
-  {
+  private func sizeError(_ symbol: SymbolInfo, _ new: SymbolFilters) -> Response? {
     let old = symbol.filters
-    guard context.catalog.behaviour >= Behaviour.liveFilters else {
-      guard (new.tickSize, new.stepSize) != (old.tickSize, old.stepSize) else { return nil }
-      let problem = "\(new.tickSize != old.tickSize ? "tickSize" : "stepSize") cannot change"
-      try context.requireSymbolCorrections(problem)
-      let remedy = "run 'exctl settings behaviour \(Behaviour.liveFilters)' first"
-      return AdminResponse.error(
-        AdminFailure(400, "\(problem): \(symbol.name) has had orders; \(remedy)"))
-    }
     guard !new.dividesSizes(of: old) else { return nil }
     let (name, size, scale) =
       old.tickSize % new.tickSize != 0
@@ -171,23 +161,11 @@ struct SymbolHandlers: AdminHandlers {
   private func removeOverride(_ entry: AccountCommission, _ symbol: String, _ account: String?)
     -> Action
   {
-    let action = context.write(.setCommission(entry)) { _, w in
+    context.write(.setCommission(entry)) { _, w in
       w.field("symbol", symbol)
       w.key("account")
       if let account { w.string(account) } else { w.null() }
       w.field("none", true)
-    }
-    guard case .write(let request, let render) = action else { return action }
-    return .write(request) { outcome in
-      guard case .reply(.rejected(.invalidDefinition), let index, _) = outcome else {
-        return render(outcome)
-      }
-      let needed = Behaviour.endedTerms
-      let failure = AdminFailure(
-        409,
-        "removing rates requires behaviour version \(needed): run 'exctl settings behaviour \(needed)'"
-      )
-      return AdminResponse.at(index, AdminResponse.error(failure))
     }
   }
 

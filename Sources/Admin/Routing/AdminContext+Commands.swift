@@ -180,7 +180,7 @@ extension AdminContext {
     switch (rejection, caller) {
     case (.roleMissing, .token): Self.operatorRequired
     case (.levelRefused, _)
-    where !request.path.hasSuffix("/level") && !request.path.hasSuffix("/behaviour"):
+    where ![AdminAPI.prefix + "behaviour", AdminAPI.prefix + "level"].contains(request.path):
       AdminFailure(
         409, "this request needs a newer behaviour version; run 'exctl settings behaviour'")
     default: nil

@@ -119,21 +119,6 @@ final class AdminContext: Sendable {
     }
   }
 
-  /// Rejects the request before it reaches the log, where a node of an older version could not
-  /// decode it.
-  func requireSymbolCorrections(_ problem: String) throws(AdminRequestError) {
-    try require(behaviour: Behaviour.symbolCorrections, problem)
-  }
-
-  /// Rejects the request below a behaviour version. `problem` names the unavailable action.
-  func require(behaviour needed: UInt32, _ problem: String) throws(AdminRequestError) {
-    guard status.replica.behaviour < needed else { return }
-    throw .failure(
-      AdminFailure(
-        400,
-        "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
-  }
-
   /// Rejects a report about a backup whose `exchangeId` is that of another exchange.
   func requireOwnExchange(_ fields: inout AdminFields) throws(AdminFailure) {
     let (exchange, own) = (try fields.text("exchangeId"), status.replica.exchangeID)

@@ -46,19 +46,9 @@ extension AdminFields {
     return amount
   }
 
-  /// Reads the optional `note`, with single spaces between its words. Older behaviour versions store only ASCII
-  /// without spaces, so there the words are joined with `-`.
-  mutating func note(at behaviour: UInt32) throws(AdminFailure) -> String {
-    let limit = CommandCodec.Limit.address
-    guard behaviour < Behaviour.readableAudit else {
-      return try optionalLine("note", bytesMax: limit) ?? ""
-    }
-    let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
-      .joined(separator: "-")
-    guard isPrintable(note, 0...limit) else {
-      throw invalid("note", "must be up to \(limit) characters, all ASCII")
-    }
-    return note
+  /// Reads the optional `note`, with single spaces between its words.
+  mutating func note() throws(AdminFailure) -> String {
+    try optionalLine("note", bytesMax: CommandCodec.Limit.address) ?? ""
   }
 
   /// Reads a line of text in any language, with single spaces between its words.

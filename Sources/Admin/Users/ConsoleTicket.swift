@@ -112,7 +112,7 @@ struct TicketHandlers: AdminHandlers {
   }
 
   /// Deletes the cookie of the request's ticket. The admin token has no session to end, so its ticket is
-  /// also revoked if the behaviour version allows it. If that write fails, the cookie stays for a retry.
+  /// also revoked. If that write fails, the cookie stays for a retry.
   func end() throws(AdminRequestError) -> Action {
     guard let key = ConsoleTicket.key(of: context.request) else {
       throw .failure(AdminFailure(400, "this request has no ticket to end"))
@@ -128,11 +128,6 @@ struct TicketHandlers: AdminHandlers {
       return response
     }
     guard case .token = context.caller else { return .respond(respond(false)) }
-    guard context.catalog.behaviour >= Behaviour.users else {
-      // A node that has just restarted may not have applied the current version yet.
-      try context.requireFreshCatalog()
-      return .respond(respond(false))
-    }
     let note = AuditNote(
       subject: .endedTickets, action: "session.ticket", details: ConsoleTicket.details(key))
     // The node writes the record, because a restricted admin token may not.

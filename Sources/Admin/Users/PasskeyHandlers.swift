@@ -11,15 +11,13 @@ import Support
 struct PasskeyHandlers: AdminHandlers {
   let context: AdminContext
 
-  /// Returns `{site, passkeys: [{number, name, site, added, used}]}`. The first `site` is the relying party's id, or
-  /// null if no passkey can be added yet.
+  /// Returns `{site, passkeys: [{number, name, site, added, used}]}`. The first `site` is the relying party's id.
   func list() throws(AdminRequestError) -> Action {
-    let (login, authenticator, enrolment) = try caller()
+    let (login, authenticator, _) = try caller()
     return .reading { model in
       let stored = try StoredPasskeys(of: login.user, model, authenticator.vault, at: context.time)
-      let party = try? enrolment.checkAvailable(behaviour: model.catalog.behaviour)
       return AdminResponse.object(at: model.appliedIndex) { w in
-        w.field("site", optional: party?.id)
+        w.field("site", optional: authenticator.relyingParty?.id)
         stored.write(to: &w)
       }
     }
@@ -28,7 +26,6 @@ struct PasskeyHandlers: AdminHandlers {
   /// `{password}` and a second factor -> the options for `navigator.credentials.create`.
   func begin() throws(AdminRequestError) -> Action {
     let (_, _, enrolment) = try caller()
-    try context.require(behaviour: Behaviour.passkeys, "passkeys cannot be added")
     return try prove(needsVerification: true)(enrolment.begin)
   }
 

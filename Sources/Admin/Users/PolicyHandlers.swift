@@ -128,26 +128,16 @@ struct PolicyHandlers: AdminHandlers {
     let credentials = ServiceCredentials(addresses, seal)
     let service = AddService(
       user: add, token: credentials.hash, addresses: addresses, device: credentials.device)
-    return Action.withState { model in
-      guard try model.settings().behaviour >= Behaviour.strictApprovals else {
-        return context.submit(.people(.addPerson(add))) { reply, _ in
-          guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
-          return authenticator.open(service: id, credentials, at: context.time) {
-            Self.showService(name, session: $0, credentials)
-          }
-        }
-      }
-      return context.submit(
-        .people(.addService(service)),
-        then: { reply, _ in
-          guard case .key(let session) = reply else { return .respond(AdminResponse.unreadable) }
-          return Self.showService(name, session: session, credentials)
-        },
-        proposed: { number, w in
-          w.field("name", name.text)
-          w.field("token", credentials.token(KeyID(openedIn: number)))
-        })
-    }
+    return context.submit(
+      .people(.addService(service)),
+      then: { reply, _ in
+        guard case .key(let session) = reply else { return .respond(AdminResponse.unreadable) }
+        return Self.showService(name, session: session, credentials)
+      },
+      proposed: { number, w in
+        w.field("name", name.text)
+        w.field("token", credentials.token(KeyID(openedIn: number)))
+      })
   }
 
   private static func showService(

@@ -12,13 +12,12 @@ struct RecoveryHandlers: AdminHandlers {
 
   /// `{name, note?}` -> `{person, firstAddress, warning?}`. `name` is the owner's email address.
   func recover(_ target: String) throws(AdminRequestError) -> Action {
-    try context.require(behaviour: Behaviour.corrections, "an account cannot be recovered")
     try context.requireFreshCatalog()
     let (name, note) = try context.readBody { fields throws(AdminFailure) in
       guard let name = LoginName(try fields.text("name")), name.isMailAddress else {
         throw fields.invalid("name", "must be an email address, such as ada@example.com")
       }
-      return (name, try fields.note(at: context.catalog.behaviour))
+      return (name, try fields.note())
     }
     let (user, authenticator) = (try context.user(target), try context.requireAuthenticator())
     guard !user.isOperator, user.state == .locked else {

@@ -185,7 +185,7 @@ struct UserChangeHandlers: AdminHandlers {
 
   private func note() throws(AdminRequestError) -> String {
     try context.readBody { fields throws(AdminFailure) in
-      try fields.note(at: context.catalog.behaviour)
+      try fields.note()
     }
   }
 
@@ -193,7 +193,7 @@ struct UserChangeHandlers: AdminHandlers {
   func setRoles(_ name: String) throws(AdminRequestError) -> Action {
     let (roles, note) = try context.readBody { fields throws(AdminFailure) in
       guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
-      return (roles, try fields.note(at: context.catalog.behaviour))
+      return (roles, try fields.note())
     }
     return try set(name, .roles(roles), note)
   }
@@ -205,7 +205,7 @@ struct UserChangeHandlers: AdminHandlers {
       (
         try fields.integer("level", in: 0...Int64(User.levelMax)),
         try fields.expiry(now: context.time),
-        try fields.note(at: context.catalog.behaviour)
+        try fields.note()
       )
     }
     // Round up to whole days.
@@ -216,7 +216,7 @@ struct UserChangeHandlers: AdminHandlers {
   /// Sets whether all of a customer's withdrawals require manual review, from `{watched, note?}`.
   func setWatched(_ name: String) throws(AdminRequestError) -> Action {
     let (isWatched, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.flag("watched"), try fields.note(at: context.catalog.behaviour))
+      (try fields.flag("watched"), try fields.note())
     }
     return try set(name, .isWatched(isWatched), note)
   }
@@ -281,14 +281,12 @@ struct UserChangeHandlers: AdminHandlers {
     let from = purpose.wait > 0 ? " from=\(context.time + purpose.wait)" : ""
     let command = IssueLink(
       user: user.id, version: user.version, details: "for=\(purpose.word)\(from)")
-    let revokes = context.catalog.behaviour >= Behaviour.revokedLinks
     let changed = AdminFailure(409, "the user's links or credentials have just changed; try again")
     let issue = context.submit(
-      .people(revokes ? .issueLink(command) : .note(command.note)),
+      .people(.issueLink(command)),
       rejected: { $0 == .proofOutdated ? .respond(AdminResponse.error(changed)) : nil },
       then: { _, _ in
-        let version =
-          revokes ? context.catalog.restore.userVersion(after: user.version) : user.version
+        let version = context.catalog.restore.userVersion(after: user.version)
         return link(purpose, for: user.id, version: version, authenticator, byMail: byMail)
       })
     if purpose.wait > 0, !user.hasPassword { return restrictToRecoverer(issue, of: user) }
@@ -309,10 +307,8 @@ struct UserChangeHandlers: AdminHandlers {
     let scan = AuditScan(of: user.id, limit: 1) {
       $0.note.action == action && $0.note.subject == user.id ? $0.user : nil
     }
-    return scan.run { actors, model in
-      guard try model.settings().behaviour >= Behaviour.strictApprovals,
-        actors.first != login.user.id
-      else { return issue }
+    return scan.run { actors, _ in
+      guard actors.first != login.user.id else { return issue }
       let reason =
         "only the operator who invited this user, or proposed the second-factor reset, can print"
         + " this link; for a customer, use --mail"

@@ -12,7 +12,7 @@ import Support
 extension RequestPipeline {
   func action(
     _ result: HandlerResult, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow,
-    _ caller: Caller, behaviour: UInt32, failureWeight: Int
+    _ caller: Caller, failureWeight: Int
   ) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
@@ -26,8 +26,7 @@ extension RequestPipeline {
             return .respond(.error(.keyRejected))
           }
           guard let result = try? next(model) else { return .respond(.error(.unexpected)) }
-          return action(
-            result, call, bytes, window, caller, behaviour: behaviour, failureWeight: failureWeight)
+          return action(result, call, bytes, window, caller, failureWeight: failureWeight)
         }, failure: .error(call.isDeduplicated ? ErrorCode.unknown : ErrorCode.noLeader))
     case .read(let linearizable, let response):
       let (key, time) = (caller.key.id, call.parameters.now)
@@ -45,10 +44,10 @@ extension RequestPipeline {
     case .order(let command, let kind, let format):
       let errors = WriteErrors(kind, caller.account.limits, weight: failureWeight)
       return .write(
-        Self.request(command, call, bytes, window, caller.key.id, behaviour),
+        Self.request(command, call, bytes, window, caller.key.id),
         renderer: WriteRenderer(format, errors))
     case .write(let command, let kind, let success):
-      let request = Self.request(command, call, bytes, window, caller.key.id, behaviour)
+      let request = Self.request(command, call, bytes, window, caller.key.id)
       let errors = WriteErrors(kind, caller.account.limits, weight: failureWeight)
       let render: @Sendable (WriteOutcome) -> Response = { errors.response(to: $0, success) }
       guard case .withdrawal(let pay) = kind else { return .write(request, render: render) }
@@ -59,17 +58,14 @@ extension RequestPipeline {
   /// Gives a command its request id. This happens once per request: if the leader fails, the node resubmits the command
   /// under the same id.
   private static func request(
-    _ command: Command, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow, _ key: KeyID,
-    _ behaviour: UInt32
+    _ command: Command, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow, _ key: KeyID
   ) -> Request {
     let isDeduplicated = call.isDeduplicated
     var id =
       isDeduplicated
       ? bytes.requestID(key: key.value, method: call.operation.method, path: call.operation.name)
       : Random.withIDBytes(32, RequestID.init(raw:))
-    if command.isMassCancel, !call.hasOwnID, behaviour >= Behaviour.repeatedCancels {
-      id = id.attempt(Random.u64())
-    }
+    if command.isMassCancel, !call.hasOwnID { id = id.attempt(Random.u64()) }
     let header = CommandHeader(
       requestID: id, key: key, timestamp: window.timestamp, deadline: window.deadline)
     var request = Request(header: header, command: command)

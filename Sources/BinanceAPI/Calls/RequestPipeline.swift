@@ -182,9 +182,7 @@ struct RequestPipeline: Sendable {
         throw .signature
       }
     }
-    let then = action(
-      result, call, bytes, window, caller, behaviour: catalog.behaviour,
-      failureWeight: failureWeight)
+    let then = action(result, call, bytes, window, caller, failureWeight: failureWeight)
     guard !isHMAC, let signature = bytes.signature else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)
     guard let claim else { throw .signature }

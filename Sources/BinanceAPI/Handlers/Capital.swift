@@ -35,11 +35,7 @@ enum Capital {
     var request = PayOut(
       account: account, asset: asset.id, amount: amount, network: network.name, address: address,
       tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.generate())
-    if let name, name.utf8.count <= CommandCodec.Limit.address,
-      catalog.behaviour >= Behaviour.withdrawalRecords
-    {
-      request.clientID = name
-    }
+    if let name, name.utf8.count <= CommandCodec.Limit.address { request.clientID = name }
     let pay = request
     return .write(.money(.payOut(pay)), kind: .withdrawal(pay)) { reply in
       guard case .withdrawal = reply else { return nil }

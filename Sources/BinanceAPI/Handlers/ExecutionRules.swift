@@ -31,7 +31,7 @@ enum ExecutionRules {
       let symbols =
         named?.compactMap { model.catalog.symbol($0) }
         ?? model.catalog.symbols.filter {
-          status == nil || model.catalog.publishedStatus(of: $0) == status
+          status == nil || $0.publishedStatus == status
         }
       return .json(capacity: 32 + 192 * symbols.count) {
         $0.object {
@@ -87,7 +87,7 @@ enum ExecutionRules {
 
   static func calculation(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
-    if let status = try parameters.symbolStatus(), status != catalog.publishedStatus(of: symbol) {
+    if let status = try parameters.symbolStatus(), status != symbol.publishedStatus {
       throw .symbolStatusMismatch
     }
     let minutes = symbol.filters.averagePriceMinutes

@@ -57,7 +57,7 @@ enum GeneralEndpoints {
         case .all: catalog.symbols
         case .symbols(let ids): ids.compactMap { catalog.symbol($0) }
         case .status(let status):
-          catalog.symbols.filter { catalog.publishedStatus(of: $0) == status }
+          catalog.symbols.filter { $0.publishedStatus == status }
         case .none: [SymbolInfo]()
         }
       return .json(capacity: 1024 + 1536 * symbols.count) {
@@ -145,7 +145,7 @@ struct SymbolJSON {
   init(_ symbol: SymbolInfo, _ catalog: Catalog, disabled: Features) {
     self.symbol = symbol
     self.disabled = disabled
-    status = catalog.publishedStatus(of: symbol)
+    status = symbol.publishedStatus
     base = catalog.asset(symbol.base)
     quote = catalog.asset(symbol.quote)
     baseScale = catalog.baseScale(symbol)

@@ -29,7 +29,7 @@ enum MarketRoutes {
     let symbol = try parameters.symbol(catalog)
     let status = try parameters.symbolStatus()
     let limit = try parameters.limit(standard: 100, most: 5000)
-    if let status, status != catalog.publishedStatus(of: symbol) { throw .symbolStatusMismatch }
+    if let status, status != symbol.publishedStatus { throw .symbolStatusMismatch }
     let base = catalog.baseScale(symbol)
     let quote = catalog.quoteScale(symbol)
     return read { model in

@@ -117,7 +117,7 @@ enum MarketTickers {
     if parameters.has("symbol"), parameters.has("symbols") { throw .combination }
     let status = try parameters.symbolStatus()
     if let symbol = try parameters.symbolIfSent(catalog) {
-      if let status, status != catalog.publishedStatus(of: symbol) { throw .symbolStatusMismatch }
+      if let status, status != symbol.publishedStatus { throw .symbolStatusMismatch }
       return .one(symbol)
     }
     guard let symbols = try parameters.symbolList(catalog) else { return .all(status) }
@@ -144,7 +144,7 @@ enum MarketTickers {
         for symbol in symbols {
           // The status may have changed since the request was read.
           let now = model.catalog.symbol(symbol.id) ?? symbol
-          if wanted == nil || wanted == model.catalog.publishedStatus(of: now) {
+          if wanted == nil || wanted == now.publishedStatus {
             try write(now, model, &$0)
           }
         }

@@ -53,9 +53,7 @@ enum ListenKeyRoutes {
       deadline: now + timeout)
     let command = Command.endListening(EndListening(until: key.made))
     return .write(Request(header: header, command: command)) { outcome in
-      // At older behaviour versions, listen keys cannot be revoked and only expire.
-      if case .refused = outcome { return done }
-      return WriteErrors(.setting, .standard, weight: 0).response(to: outcome) { _ in done }
+      WriteErrors(.setting, .standard, weight: 0).response(to: outcome) { _ in done }
     }
   }
 

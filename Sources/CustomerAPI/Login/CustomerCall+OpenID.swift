@@ -18,13 +18,9 @@ extension CustomerCall {
   /// The age up to which a login through the provider replaces the password, in microseconds.
   static let freshLoginAge: Int64 = 300_000_000
 
-  /// The provider, once every node supports it.
-  var provider: OpenIDClient? { initialCatalog.behaviour >= Behaviour.openID ? api.openID : nil }
-
   private func requireProvider() throws(UserError) -> OpenIDClient {
-    if let provider { return provider }
-    guard api.openID == nil else { throw .unavailable(.newerVersion) }
-    throw .unavailable(.provider)
+    guard let provider = api.openID else { throw .unavailable(.provider) }
+    return provider
   }
 
   /// Runs `work` on a provider thread, and stores the attempt that it returns in the browser's cookie.

@@ -22,10 +22,8 @@ extension CustomerCall {
         $0.object {
           $0.field("signUp", "\(policy.signUp)")
           $0.field("mail", api.composer != nil)
-          $0.field("openID", optional: provider?.registration.label)
-          $0.field(
-            "passkeySite",
-            optional: initialCatalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
+          $0.field("openID", optional: api.openID?.registration.label)
+          $0.field("passkeySite", optional: api.relyingParty?.id)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)

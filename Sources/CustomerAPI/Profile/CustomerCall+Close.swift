@@ -90,7 +90,7 @@ private struct ClosingBalances {
         $0.base == asset.id || $0.quote == asset.id && networks.isEmpty
       }
       let isDust =
-        model.catalog.behaviour >= Behaviour.forfeits && !locked.contains(asset.id)
+        !locked.contains(asset.id)
         && !networks.contains { Self.canWithdraw(amount, on: $0) }
         && !markets.contains { Self.canSell(amount, of: asset.id, on: $0, model) }
       totals.append((asset, amount, isDust))

@@ -128,26 +128,19 @@ extension CustomerCall {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     return try prove(sent, caller, needsPassword: true, needsVerification: true) {
       [self] proof, user, secrets throws(UserError) in
-      steps.readState { [self] model in
-        guard try model.settings().behaviour >= Behaviour.accountRecovery else {
-          // At older behaviour versions, the command that stores the factor requires and consumes the code.
-          return showNewFactor(caller, proof)
-        }
-        let note = AuditNote(subject: user.id, action: "person.factorSetup", details: "")
-        return steps.submit(proven(.people(.note(note)), proof, secrets), as: caller.session.id) {
-          [self] _, _ in
-          showNewFactor(caller, Proof(version: proof.version, factor: .password))
-        }
+      let note = AuditNote(subject: user.id, action: "person.factorSetup", details: "")
+      return steps.submit(proven(.people(.note(note)), proof, secrets), as: caller.session.id) {
+        [self] _, _ in showNewFactor(caller, version: proof.version)
       }
     }
   }
 
-  /// Generates a second factor. `proof` is the one that its confirmation will carry.
-  private func showNewFactor(_ caller: AuthenticatedUser, _ proof: Proof) -> Action {
+  /// Generates a second factor that can be confirmed while the credentials are at `version`.
+  private func showNewFactor(_ caller: AuthenticatedUser, version: UInt32) -> Action {
     let factor = TOTP.generate()
     let setup = FactorSetup(
-      session: caller.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
-    )
+      session: caller.session.id, version: version, end: time + FactorSetup.life,
+      secret: factor.secret)
     return read(caller) { [self] model, user in
       let login = try profile(of: user, model).login
       let uri = factor.uri(venue: api.venue, name: login)
@@ -177,7 +170,8 @@ extension CustomerCall {
       guard let step = TOTP(secret: setup.secret).step(of: digits, at: time) else {
         return steps.fail(.wrong, in: caller.session.id)
       }
-      return replace(caller, setup.proof, confirmedStep: step) { secrets, codes in
+      let proof = Proof(version: setup.version, factor: .password)
+      return replace(caller, proof, confirmedStep: step) { secrets, codes in
         secrets.factor = vault.personalData.seal(setup.secret)
         secrets.codes = codes.hashes
         return .factor(secrets)
@@ -230,9 +224,7 @@ extension CustomerCall {
       let codes = RecoveryCodes.generate()
       var set = SetCredentials(
         user: caller.user.id, version: proof.version, change: change(&secrets, codes), vault)
-      if try model.settings().behaviour >= Behaviour.accountRecovery {
-        set.confirmedStep = confirmedStep
-      }
+      set.confirmedStep = confirmedStep
       let command = proven(.people(.setCredentials(set)), proof, secrets)
       let response = Response.json {
         $0.object {
@@ -251,16 +243,18 @@ extension CustomerCall {
 private struct FactorSetup {
   /// The time allowed for confirming the setup: ten minutes, in microseconds.
   static let life: Int64 = 600_000_000
+  /// Unused bytes of the format, which nodes of two releases share during an upgrade.
+  private static let padding = [UInt8](repeating: 0, count: 9)
 
   var session: KeyID
-  /// The proof given when the setup began.
-  var proof: Proof
+  /// The `User.version` when the setup began.
+  var version: UInt32
   var end: Int64
   var secret: [UInt8]
 
-  init(session: KeyID, proof: Proof, end: Int64, secret: [UInt8]) {
+  init(session: KeyID, version: UInt32, end: Int64, secret: [UInt8]) {
     self.session = session
-    self.proof = proof
+    self.version = version
     self.end = end
     self.secret = secret
   }
@@ -268,19 +262,8 @@ private struct FactorSetup {
   func text(_ vault: Vault) -> String {
     var w = ByteWriter(capacity: 64)
     w.u64(session.value)
-    w.u32(proof.version)
-    switch proof.factor {
-    // A setup carries a real proof only at behaviour versions that have no passkeys.
-    case .password, .passkey:
-      w.u8(0)
-      w.i64(0)
-    case .step(let step):
-      w.u8(1)
-      w.i64(step)
-    case .recovery(let slot):
-      w.u8(2)
-      w.i64(Int64(slot))
-    }
+    w.u32(version)
+    w.raw(Self.padding)
     w.i64(end)
     w.raw(secret)
     return Base64URL.encode(vault.personalData.seal(w.bytes))
@@ -291,15 +274,10 @@ private struct FactorSetup {
       return nil
     }
     var r = ByteReader(bytes)
-    guard let session = try? r.u64(), let version = try? r.u32(), let kind = try? r.u8(),
-      let value = try? r.i64(), let end = try? r.i64(), let secret = try? r.raw(20)
+    guard let session = try? r.u64(), let version = try? r.u32(),
+      (try? r.raw(Self.padding.count)) == Self.padding, let end = try? r.i64(),
+      let secret = try? r.raw(20)
     else { return nil }
-    self.session = KeyID(session)
-    proof = Proof(
-      version: version,
-      factor: kind == 0
-        ? .password : kind == 1 ? .step(value) : .recovery(UInt8(truncatingIfNeeded: value)))
-    self.end = end
-    self.secret = secret
+    self.init(session: KeyID(session), version: version, end: end, secret: secret)
   }
 }

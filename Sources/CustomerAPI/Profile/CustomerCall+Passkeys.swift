@@ -24,7 +24,7 @@ extension CustomerCall {
   func beginPasskey(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     let enrolment = enrolment(caller)
-    try enrolment.checkAvailable(behaviour: initialCatalog.behaviour)
+    try enrolment.checkAvailable()
     return try prove(sent, caller, needsPassword: true, needsVerification: true) {
       proof, _, _ throws(UserError) in
       enrolment.begin(proof)

@@ -1,7 +1,7 @@
 // Cancel on disconnect, built on a replicated countdown, which expires even if this node dies.
 //
 // Each session has its own countdown. A client that can no longer reach this session may have moved to another, so the
-// countdown yields to that session's. Below `Behaviour.sessionCountdowns`, all sessions share the account's countdown.
+// countdown yields to that session's.
 // Invariant: a session changes the countdown only while its own last renewal is still running.
 // Not here: cancelling the orders (Engine).
 
@@ -25,11 +25,9 @@ extension FIXSession {
   private var countdownLength: Int64 { 3 * (logon?.interval ?? 0) }
 
   func startCountdown() {
-    if hasOwnCountdowns { countdownID = Random.u64() | 1 }
+    countdownID = Random.u64() | 1
     if let action = write(countdown: countdownLength) { run(.firstCountdown, action) }
   }
-
-  private var hasOwnCountdowns: Bool { catalog().behaviour >= Behaviour.sessionCountdowns }
 
   /// Renews the countdown once per heartbeat interval while the client is alive. Ends the session
   /// if the countdown has expired, so that the client does not rely on it.
@@ -42,9 +40,6 @@ extension FIXSession {
     else { return }
     countdown = Countdown(at: clock.uptime)
     countdown?.confirmed = last.confirmed
-    if countdownID == 0, hasOwnCountdowns {
-      (countdownID, isLeavingSharedCountdown) = (Random.u64() | 1, true)
-    }
     if let action = write(countdown: countdownLength) { run(.countdown, action) }
   }
 
@@ -52,7 +47,6 @@ extension FIXSession {
     guard let submitted = countdown?.submitted else { return }
     if response.status == 200 {
       countdown?.confirmed = submitted
-      isLeavingSharedCountdown = false
     } else {
       countdown?.hasFailed = true
     }
@@ -77,25 +71,16 @@ extension FIXSession {
     }
   }
 
-  /// Returns the action that sets the session's countdown. After an upgrade, it then stops the account's.
-  private func write(countdown duration: Int64, yields: Bool = true) -> Action? {
-    let own = write(duration, session: countdownID, yields: yields)
-    guard isLeavingSharedCountdown, case .write(let request, let render)? = own,
-      let stop = write(0, session: 0, yields: false)
-    else { return own }
-    return .submit(request) { render($0).status == 200 ? stop : .respond(render($0)) }
-  }
-
-  /// Returns the write that sets a countdown. It bypasses the address's rate limits, because a
+  /// Returns the write that sets the countdown. It bypasses the address's rate limits, because a
   /// client that exceeds them must still be protected.
-  private func write(_ duration: Int64, session: UInt64, yields: Bool) -> Action? {
+  private func write(countdown duration: Int64, yields: Bool = true) -> Action? {
     guard let key else { return nil }
     let window = RequestWindow(from: clock.time)
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: key.id, timestamp: window.timestamp,
       deadline: window.deadline)
     var command = SetCountdown(account: key.account, symbol: nil, duration: duration)
-    if session != 0 { (command.session, command.yields) = (session, yields) }
+    (command.session, command.yields) = (countdownID, yields)
     return .write(Request(header: header, command: .setCountdown(command))) { outcome in
       switch outcome {
       case .reply(.rejected(let rejection), _, _):

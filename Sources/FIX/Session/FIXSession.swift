@@ -128,8 +128,6 @@ public final class FIXSession {
   var countdown: Countdown?
   /// The value of `SetCountdown.session`.
   var countdownID: UInt64 = 0
-  /// Whether the account's countdown, which the session used before it had its own, may still be running.
-  var isLeavingSharedCountdown = false
   /// The client's Logout, once it has been read.
   var logoutRequest: FIXRequest?
   /// Makes request ids unique, even if two sessions send identical bytes.

@@ -15,18 +15,16 @@ public struct ClusterSecrets: Sendable {
   public let names: [SecretName]
   /// The secret to which all values should be re-encrypted.
   public let wanted: SecretName
-  /// Returns the fingerprint of the secret that the replicated state selects, or `nil` while some
-  /// nodes run a version without fingerprints.
-  private let activeName: @Sendable () -> SecretName?
+  /// Returns the fingerprint of the secret that the replicated state selects.
+  private let activeName: @Sendable () -> SecretName
 
   /// - Parameters:
   ///   - secrets: one or more secrets, starting with the exchange's original one.
   ///   - next: the secrets in the replacement file; usually empty.
-  ///   - activeName: returns the secret selected by the replicated state, or `nil` while older
-  ///     versions may need to decrypt new values.
+  ///   - activeName: returns the secret selected by the replicated state.
   public init(
     _ secrets: [[UInt8]], next: [[UInt8]] = [], genesisHash: [UInt8],
-    activeName: @escaping @Sendable () -> SecretName? = { .first }
+    activeName: @escaping @Sendable () -> SecretName = { .first }
   ) {
     precondition(!secrets.isEmpty, "at least one cluster secret is required")
     self.secrets = secrets + next
@@ -47,11 +45,8 @@ public struct ClusterSecrets: Sendable {
 
   /// The current secret according to the replicated state. Read it before encrypting or hashing for
   /// a command, so that the command is rejected if the secret changes in between.
-  package var named: SecretName { activeName() ?? .first }
+  package var named: SecretName { activeName() }
 
-  /// The index of the current secret, and whether encrypted values include its fingerprint.
-  package var present: (index: Int, isNamed: Bool) {
-    let name = activeName()
-    return (names.firstIndex { $0 == name } ?? 0, name != nil)
-  }
+  /// The index of the current secret.
+  package var currentIndex: Int { names.firstIndex(of: activeName()) ?? 0 }
 }

@@ -60,11 +60,11 @@ public final class SecretBox: Sendable {
   /// includes the cluster secret's fingerprint. A command that stores the result checks its size.
   public func seal(_ secret: [UInt8], isKept: Bool = true) -> [UInt8] {
     let nonce = Random.bytes(Self.nonceCount)
-    let (index, isNamed) = secrets?.present ?? (0, false)
+    let index = secrets?.currentIndex ?? 0
     guard let sealed = Self.encrypt(secret, key: keys[index], nonce: nonce) else {
       preconditionFailure("libcrypto has no AES-256-GCM")
     }
-    guard isKept, isNamed, let name = secrets?.names[index] else { return [1] + nonce + sealed }
+    guard isKept, let name = secrets?.names[index] else { return [1] + nonce + sealed }
     return [2] + withUnsafeBytes(of: name.value.bigEndian) { Array($0) } + nonce + sealed
   }
 
@@ -85,7 +85,7 @@ public final class SecretBox: Sendable {
 
   /// Re-encrypts a value with the current secret if necessary. Returns `nil` if decryption fails.
   func renewed(_ sealed: [UInt8]) -> [UInt8]? {
-    if let secrets, SecretName(in: sealed) == secrets.names[secrets.present.index] { return sealed }
+    if let secrets, SecretName(in: sealed) == secrets.names[secrets.currentIndex] { return sealed }
     return open(sealed).map { seal($0) }
   }
 

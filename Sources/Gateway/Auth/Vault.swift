@@ -21,7 +21,7 @@ public struct Vault: Sendable {
 
     /// Returns the 32-byte MAC under the current secret.
     func make(_ parts: [UInt8]...) -> [UInt8] {
-      keys[secrets.present.index].sign(parts.map { $0[...] })
+      keys[secrets.currentIndex].sign(parts.map { $0[...] })
     }
 
     /// Returns whether `code`, which may be truncated, is a valid MAC of `parts`.

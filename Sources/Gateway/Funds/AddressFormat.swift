@@ -151,12 +151,15 @@ extension Network {
       || AddressFormat.list(addressFormat)?.contains { $0.accepts(address) } == true
   }
 
+  /// Returns whether this is the zero address, which has no key, and the network rejects it.
+  package func rejectsAsZero(_ address: String) -> Bool {
+    rejectsAsZero(address, at: Behaviour.minimum)
+  }
+
   /// Checks an address for the address book. Unlike `check`, it enforces the format, which saved addresses predate.
-  package func check(newAddress address: String, tag: String, at behaviour: UInt32)
-    throws(FundsRejection)
-  {
+  package func check(newAddress address: String, tag: String) throws(FundsRejection) {
     guard !isBank || hasFormat(address) else { throw .noIBAN }
     try check(address: address, tag: tag)
-    guard hasFormat(address), !rejectsAsZero(address, at: behaviour) else { throw .noAddress(name) }
+    guard hasFormat(address), !rejectsAsZero(address) else { throw .noAddress(name) }
   }
 }

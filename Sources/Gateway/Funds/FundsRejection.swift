@@ -49,8 +49,7 @@ extension FundsRejection {
     case .factorMissing: self = .factorMissing
     case .withdrawalsHeld:
       self = .held(until: model.catalog.directory.user(owning: pay.account)?.heldUntil ?? time)
-    case .invalidDefinition
-    where network?.rejectsAsZero(pay.address, at: model.catalog.behaviour) == true:
+    case .invalidDefinition where network?.rejectsAsZero(pay.address) == true:
       self = .noAddress(pay.network)
     case .payeeUnknown: self = .payeeUnknown
     case .payeeTooNew:

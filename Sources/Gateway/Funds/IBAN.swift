@@ -41,11 +41,7 @@ extension Network {
   package func normalised(address: String) -> String { isBank ? IBAN.normalised(address) : address }
 
   /// Returns a typed or reported transaction id as it is stored.
-  package func normalised(transaction: String, at behaviour: UInt32) -> String {
-    guard isBank else { return PastedText.word(transaction) }
-    guard behaviour >= Behaviour.exactBankIDs else {
-      return TransactionID.shortened(bankID: PastedText.word(transaction))
-    }
-    return PastedText.bankID(transaction)
+  package func normalised(transaction: String) -> String {
+    isBank ? PastedText.bankID(transaction) : PastedText.word(transaction)
   }
 }

@@ -59,9 +59,7 @@ extension OperatorAuthenticator {
       if let violation = PasswordRules.violation(to: sent.password, of: name, isOperator: true) {
         throw UserError.input(.password(violation))
       }
-      let applicant = Applicant(
-        link: link, user: user, secrets: secrets, name: name, slot: slot,
-        behaviour: try model.settings().behaviour)
+      let applicant = Applicant(link: link, user: user, secrets: secrets, name: name, slot: slot)
       if user.needsCode(at: time) {
         let passkeys = try sent.passkey.map {
           try PasskeyCheck($0, of: user, model, vault, at: time)
@@ -90,7 +88,6 @@ extension OperatorAuthenticator {
     var secrets: UserSecrets
     var name: LoginName
     var slot: LoginSlot
-    var behaviour: UInt32
   }
 
   /// Generates a second factor and returns it for setup.
@@ -141,7 +138,7 @@ extension OperatorAuthenticator {
       var set = SetCredentials(
         user: applicant.user.id, version: applicant.user.version, change: .password(secrets),
         vault)
-      if applicant.behaviour >= Behaviour.accountRecovery { set.confirmedStep = confirmedStep }
+      set.confirmedStep = confirmedStep
       let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
       let refused: @Sendable (Rejection) -> Action? = { applicant.link.reject(.init($0), steps) }
       return steps.submit(.proven(command), as: .edge, refused: refused) { _, _ in

@@ -78,21 +78,6 @@ public struct OperatorAuthenticator: Sendable {
       }
     }
   }
-
-  /// Opens the session of a service that was just added. Used below `Behaviour.strictApprovals`, which has no
-  /// `AddService` command.
-  public func open(
-    service id: UserID, _ credentials: ServiceCredentials, at time: Int64,
-    then: @escaping @Sendable (KeyID) -> Action
-  ) -> Action {
-    let command = OpenSession(
-      user: id, proof: Proof(version: 1, factor: .password), scope: .service,
-      token: credentials.hash, device: credentials.device, subject: .none)
-    return UserSteps(time: time).submit(.people(.openSession(command)), as: .edge) { reply, _ in
-      guard case .key(let session) = reply else { return UserSteps.fail(.unclear) }
-      return then(session)
-    }
-  }
 }
 
 /// The secret of a new service's token. A service has neither password nor code, and its session does not expire.

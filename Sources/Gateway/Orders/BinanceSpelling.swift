@@ -152,17 +152,16 @@ extension SelfTradePrevention {
   }
 }
 
-extension Catalog {
-  /// Returns the status that Binance's clients see. They cache it, so a volatility halt must not look like a closed
-  /// market.
-  package func publishedStatus(of symbol: SymbolInfo) -> SymbolStatus {
-    guard symbol.status == .auction else { return symbol.status }
-    return symbol.volatilityHalt != nil && behaviour >= Behaviour.protectedStops ? .trading : .break
+extension SymbolInfo {
+  /// The status that Binance's clients see. They cache it, so a volatility halt must not look like a closed market.
+  package var publishedStatus: SymbolStatus {
+    guard status == .auction else { return status }
+    return volatilityHalt != nil ? .trading : .break
   }
 }
 
 extension SymbolStatus {
-  /// The name of the status. Binance's API shows that of `Catalog.publishedStatus(of:)`.
+  /// The name of the status. Binance's API shows that of `SymbolInfo.publishedStatus`.
   package var text: String {
     switch self {
     case .trading: "TRADING"

@@ -45,8 +45,6 @@ extension CommandBuilder {
       orders: orders)
     guard batch.count > 0 else { throw .emptyBatch }
     guard !cancelsAll || cancels.isEmpty else { throw .cancelsWithCancelAll }
-    // Until the behaviour version is raised, the cluster may have nodes that cannot decode a batch.
-    guard catalog.behaviour >= Behaviour.batchOrders else { throw .batchesUnavailable }
     return NewBatch(batch: batch, symbol: symbol, responseTypes: responseTypes)
   }
 
@@ -85,11 +83,6 @@ extension APIError {
     400, -1128, "Send either 'cancels' or 'cancelAll', not both.")
   fileprivate static let tooManyItems = APIError(
     400, -1130, "Too many items; the limit is \(BatchOrders.itemsMax).")
-  fileprivate static let batchesUnavailable = APIError(
-    400, -1020,
-    "Batch orders require behaviour version \(Behaviour.batchOrders). "
-      + "Send single orders until the exchange has been upgraded."
-  ).because(.version)
 
   fileprivate static func notAnArray(_ name: ParameterName) -> APIError {
     APIError(400, -1130, "Parameter '\(name)' must be a JSON array of objects.")

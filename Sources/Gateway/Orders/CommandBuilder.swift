@@ -90,12 +90,7 @@ package struct CommandBuilder {
       cancel: try cancel(
         old, on: new.symbol, id: parser.newClientOrderID("cancelNewClientOrderId")),
       order: new.order, mode: try mode(), overLimit: try overLimit())
-    if replace.mode == .allOrNothing {
-      guard replace.overLimit == .doNothing else { throw .combination }
-      // Until the behaviour version is raised, the cluster may have nodes that cannot decode this
-      // mode.
-      guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
-    }
+    if replace.mode == .allOrNothing, replace.overLimit != .doNothing { throw .combination }
     return Replacement(command: .cancelReplace(replace), newOrder: new, mode: replace.mode)
   }
 
@@ -168,12 +163,4 @@ package struct CommandBuilder {
     default: throw .invalid("orderRateLimitExceededMode")
     }
   }
-}
-
-extension APIError {
-  fileprivate static let allOrNothingUnavailable = APIError(
-    400, -1020,
-    "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
-      + "Use STOP_ON_FAILURE until the exchange has been upgraded."
-  ).because(.version)
 }

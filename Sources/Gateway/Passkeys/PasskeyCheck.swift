@@ -64,14 +64,12 @@ public struct PasskeyCheck: Sendable {
   private let user: User
   private let vault: Vault
   private let time: Int64
-  private let behaviour: UInt32
   package let stored: StoredPasskeys
 
   public init(
     _ request: PasskeyRequest, of user: User, _ model: ReadModel, _ vault: Vault, at time: Int64
   ) throws {
     (self.request, self.user, self.vault, self.time) = (request, user, vault, time)
-    behaviour = model.catalog.behaviour
     stored = try StoredPasskeys(of: user, model, vault, at: time)
   }
 
@@ -114,7 +112,7 @@ public struct PasskeyCheck: Sendable {
       throw .passkey(.unverified)
     }
     var proof = PasskeyProof(number: entry.number, uses: challenge.uses, signCount: data.signCount)
-    proof.isUserVerified = data.isUserVerified && behaviour >= Behaviour.verifiedPasskeys
+    proof.isUserVerified = data.isUserVerified
     return Proof(version: user.version, factor: .passkey(proof))
   }
 }

@@ -39,8 +39,7 @@ package struct PasskeyEnrolment: Sendable {
 
   /// Returns the relying party, or throws the reason why no passkey can be added. Call it before consuming a code.
   @discardableResult
-  package func checkAvailable(behaviour: UInt32) throws(UserError) -> RelyingParty {
-    guard behaviour >= Behaviour.passkeys else { throw .unavailable(.newerVersion) }
+  package func checkAvailable() throws(UserError) -> RelyingParty {
     guard let party = request.party else { throw .unavailable(.passkeys) }
     return party
   }
@@ -48,7 +47,7 @@ package struct PasskeyEnrolment: Sendable {
   /// Consumes the proof, and responds with WebAuthn's `PublicKeyCredentialCreationOptionsJSON`.
   package func begin(_ proof: Proof) -> Action {
     withUser { user, _, cipher, stored, model in
-      let party = try checkAvailable(behaviour: model.catalog.behaviour)
+      let party = try checkAvailable()
       guard user.version == proof.version else { throw UserError.outdated }
       guard stored.count < PasskeyList.countMax else { throw UserError.full() }
       let login = cipher.profile(try model.profile(of: user.id) ?? []).login
@@ -62,7 +61,7 @@ package struct PasskeyEnrolment: Sendable {
   /// come with the first second factor.
   package func finish(_ sent: Registration) -> Action {
     withUser { user, old, cipher, stored, model in
-      let party = try checkAvailable(behaviour: model.catalog.behaviour)
+      let party = try checkAvailable()
       let (details, data) = try verify(sent, party, user)
       guard !stored.all.contains(where: { $0.details.credentialID == details.credentialID }) else {
         throw UserError.passkey(.registered)
@@ -72,8 +71,7 @@ package struct PasskeyEnrolment: Sendable {
       if let codes { (secrets.factor, secrets.codes) = ([], codes.hashes) }
       var new = NewPasskey(
         isFirstFactor: codes != nil, signCount: data.signCount, sealed: cipher.seal(details))
-      new.isUserVerified =
-        data.isUserVerified && model.catalog.behaviour >= Behaviour.verifiedPasskeys
+      new.isUserVerified = data.isUserVerified
       let set = SetCredentials(
         user: user.id, version: user.version, change: .addPasskey(secrets, new), vault)
       let response = Response.json {

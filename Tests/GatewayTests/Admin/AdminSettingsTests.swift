@@ -1,6 +1,8 @@
 // AdminSettingsTests: exchange, symbol and account settings, and manual funds movements. Checks the
 // command for each request and the error for each mistake.
 
+import Raft
+import Replica
 import Schema
 import Support
 import Testing
@@ -25,8 +27,9 @@ import Testing
   }
 
   @Test func `builds commands for the behaviour version, features, limits and discount`() throws {
-    try expect(
-      "level", #"{"level":2}"#, .setBehaviour(SetBehaviour(version: 2)), #"{"level":2}"#)
+    for path in ["behaviour", "level"] {
+      try expect(path, #"{"level":24}"#, .setBehaviour(SetBehaviour(version: 24)), #"{"level":24}"#)
+    }
     try expect(
       "features", #"{"refused":["trailingStops","withdrawals"]}"#,
       .setFeatures([.trailingStops, .withdrawals]),
@@ -125,6 +128,33 @@ import Testing
       #"{"name":"BTCUSDT","status":"END_OF_DAY"}"#)
   }
 
+  @Test(arguments: [
+    ("behaviour", "can only be raised"), ("level", "can only be raised"),
+    ("people/1/level", "needs a newer behaviour version"),
+  ])
+  func `only the routes that raise the version report an invalid raise`(path: String, text: String)
+  {
+    let context = AdminContext(
+      request: HTTPRequest(method: "POST", path: AdminAPI.prefix + path), catalog: api.catalog,
+      secrets: AdminAPITests.secrets,
+      status: NodeStatus(ReplicaStatus(id: NodeID(1), incarnation: 1)),
+      time: 0, isFresh: true, caller: .token, authenticator: nil, vault: nil)
+    let response = context.response(
+      .reply(.rejected(.levelRefused), index: 1, stamp: 0), { _, _ in }, { _, _ in })
+    #expect(response.status == 409 && response.text.contains(text), "\(response.text)")
+  }
+
+  @Test func `a delisting with an unknown cursor starts again`() throws {
+    let admin = try AdminFixture()
+    let order = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
+    #expect(admin.venue.send("POST", "/api/v3/order", order).status == 200)
+    #expect(admin.post("symbols/BTCUSDT/status", #"{"status":"BREAK"}"#).status == 200)
+    let response = admin.post("symbols/BTCUSDT/delist", #"{"after":1001}"#)
+    #expect(response.text == #"{"name":"BTCUSDT","cancelled":1,"next":null}"#)
+    #expect(admin.venue.send("GET", "/api/v3/openOrders").text == "[]")
+    #expect(field(admin.post("symbols/BTCUSDT/delist", #"{"after":0}"#), "cancelled") == "0")
+  }
+
   @Test func `commission terms can be removed`() throws {
     try expect(
       "symbols/BTCUSDT/commission", #"{"account":"alice","none":true}"#,
@@ -185,8 +215,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("level", "{}", "level is missing"),
-    ("level", #"{"level":0}"#, "level must be an integer from 1"),
+    ("behaviour", "{}", "level is missing"),
+    ("behaviour", #"{"level":0}"#, "level must be an integer from 1"),
     ("features", "{}", "refused is missing"),
     ("features", #"{"refused":["stops"]}"#, "refused may contain only limitOrders, marketOrders"),
     ("features", #"{"refused":[1]}"#, "refused may contain only"),

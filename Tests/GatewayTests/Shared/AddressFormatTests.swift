@@ -66,21 +66,18 @@ import Wire
     var network = Network(asset: AssetID(1), name: "N")
     network.addressFormat = Self.bitcoin
     #expect(throws: FundsRejection.self) {
-      try network.check(newAddress: "hello", tag: "", at: Behaviour.newest)
+      try network.check(newAddress: "hello", tag: "")
     }
     #expect(throws: Never.self) { try network.check(address: "hello", tag: "") }
   }
 
-  @Test func `the zero address is rejected only on an eip55 network, from its behaviour version`()
-    throws
-  {
+  @Test func `the zero address is rejected only on an eip55 network`() throws {
     var network = Network(asset: AssetID(1), name: "ETH")
     let zero = "0x" + String(repeating: "0", count: 40)
-    try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum)
+    try network.check(newAddress: zero, tag: "")
     network.addressFormat = "eip55"
-    try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum - 1)
     #expect(throws: FundsRejection.self) {
-      try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum)
+      try network.check(newAddress: zero, tag: "")
     }
   }
 

@@ -46,20 +46,21 @@ import Wire
   @Test func `re-encrypts values with the current secret`() throws {
     let (old, new) = (LoginSecretsTests.old, LoginSecretsTests.new)
     func box(_ secrets: ClusterSecrets) -> SecretBox { SecretBox(secrets, for: "tests") }
-    // This box encrypts as the previous release does.
-    let bare = box(ClusterSecrets(old, genesisHash: [1]) { nil })
+    let bare = box(ClusterSecrets(old, genesisHash: [1]))
     let before = box(ClusterSecrets(old, next: new, genesisHash: [1]))
     let name = ClusterSecrets(new, genesisHash: [1]).wanted
     let during = box(ClusterSecrets(old, next: new, genesisHash: [1]) { name })
     let after = box(ClusterSecrets(new, genesisHash: [1]) { name })
-    for sealed in [bare.seal(secret), before.seal(secret)] {
+    // Stored values of earlier releases have no fingerprint.
+    let unnamed = bare.seal(secret, isKept: false)
+    #expect(unnamed.first == 1)
+    for sealed in [unnamed, before.seal(secret)] {
       #expect(bare.open(sealed) == secret && during.open(sealed) == secret)
       #expect(after.open(sealed) == nil && after.renewed(sealed) == nil)
       let moved = try #require(during.renewed(sealed))
       #expect(after.open(moved) == secret && bare.open(moved) == nil)
       #expect(during.renewed(moved) == moved)
     }
-    #expect(bare.seal(secret).first == 1, "a node of the last release could not decrypt it")
   }
 
   @Test func `the cached signer produces the same signature as the secret`() {
