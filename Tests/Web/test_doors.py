@@ -38,7 +38,7 @@ def test_somebody_signs_up_and_logs_in(desk: Desk, venue: Venue) -> None:
 def test_a_link_chooses_a_new_password_and_stands_in_no_history(desk: Desk, venue: Venue) -> None:
     # A link that somebody handed over counts at once only where there is a second factor.
     secret, _ = customer(venue.cluster, "trinity@example.com").add_factor()
-    link = venue.change("people/trinity@example.com/password-link", {})["link"]
+    link = venue.change("people/trinity@example.com/link", {})["link"]
     page, password = desk.page, "another horse, 8 batteries"
     page.goto(f"{venue.url}#password={link.split('=')[-1]}")
     page.get_by_role("textbox", name="New password").fill(password)

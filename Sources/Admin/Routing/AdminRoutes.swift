@@ -36,6 +36,7 @@ extension AdminRoute {
     route("GET", "snapshots/{n}/files/{file}", [.operateCluster], SnapshotHandlers.chunk),
     route("POST", "snapshots/{n}/copied", [.operateCluster], SnapshotHandlers.copied),
     route("POST", "behaviour", [.operateCluster], SettingsHandlers.raiseBehaviour),
+    // The exctl of release 0.6 raises the version through this path.
     route("POST", "level", [.operateCluster], SettingsHandlers.raiseBehaviour),
     route("POST", "keys/reseal", [.operateCluster], ResealHandlers.reseal),
     route("POST", "mail/test", [.operateCluster], MailHandlers.testMail),
@@ -189,9 +190,6 @@ extension AdminRoute {
     route("POST", "verification", [.checkIdentity], IdentityHandlers.identify),
     route("POST", "people/{user}/profile", [.openProfile], UserHandlers.openProfile),
     route("POST", "people/{user}/link", [.sendLink, .sendAdminLink], UserChangeHandlers.sendLink),
-    route(
-      "POST", "people/{user}/password-link", [.sendLink, .sendAdminLink],
-      UserChangeHandlers.sendLink),
     route(
       "POST", "people/{user}/lock",
       [.lockCustomer, .lockOperator, .lockLastApprover, .checkIdentity],

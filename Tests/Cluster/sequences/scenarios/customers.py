@@ -83,8 +83,7 @@ def supervision(s):
             "level": {"level": 3, "until": INT64}, "watch": {"watched": True}, "end-factors": {}, "keep-factors": {},
             "lift-hold": {}, "lock": {}, "unlock": {}}.items():
         staff("POST people/{user}/" + action, browser.name, **more, note=s.note())
-    for action in ("link", "password-link"):
-        admin("POST people/{user}/" + action, browser.name, mail=s.flag())
+    admin("POST people/{user}/link", browser.name, mail=s.flag())
     staff("POST people/{user}/end-sessions", browser.name)
     staff("POST people/{user}/lock", browser.name)
     staff("POST people/{user}/recover", browser.name, name=(name := s.email()), note=s.note())
