@@ -130,6 +130,7 @@ tests:
       - {eval_time: 1h, alertname: CastleManyMovements}
       - {eval_time: 1h, alertname: CastleClockOff}
       - {eval_time: 1h, alertname: CastleTimeAhead}
+      - {eval_time: 1h, alertname: CastleRaiseOverdue}
       - {eval_time: 1h, alertname: CastleCertificate}
       - {eval_time: 1h, alertname: CastleNoBackup}
       - {eval_time: 1h, alertname: CastleBackupBehind}
@@ -165,6 +166,10 @@ tests:
       - {series: 'castle_ready{job="castle", instance="n1"}', values: "1x40"}
       - {series: 'castle_ready{job="castle", instance="n2"}', values: "1x40"}
       - {series: 'castle_ready{job="castle", instance="n3"}', values: "1x4 stale"}
+      - {series: 'castle_slow{job="castle", instance="n1", cause="loss"}', values: "0x40"}
+      - {series: 'castle_slow{job="castle", instance="n2", cause="loss"}', values: "0x40"}
+      - {series: 'castle_slow{job="castle", instance="replica", cause="loss"}', values: "0x40"}
+      - {series: 'castle_slow{job="castle", instance="n3", cause="loss"}', values: "0x4 stale"}
       - {series: 'castle_is_learner{job="castle", instance="n1"}', values: "0x40"}
       - {series: 'castle_ready{job="castle", instance="replica"}', values: "1x40"}
       - {series: 'castle_is_learner{job="castle", instance="replica"}', values: "1x40"}
@@ -370,6 +375,10 @@ tests:
       - {series: 'castle_slow{job="castle", instance="n3", cause="loss"}', values: "1x120"}
       - {series: 'castle_ready{job="castle", instance="n4"}', values: "1x40 0x80"}
       - {series: 'castle_ready{job="castle", instance="n5"}', values: "0x120"}
+      - {series: 'castle_slow{job="castle", instance="n1", cause="loss"}', values: "0x120"}
+      - {series: 'castle_slow{job="castle", instance="n2", cause="loss"}', values: "0x120"}
+      - {series: 'castle_slow{job="castle", instance="n4", cause="loss"}', values: "0x120"}
+      - {series: 'castle_slow{job="castle", instance="n5", cause="loss"}', values: "0x120"}
     alert_rule_test:
       - {eval_time: 9m, alertname: CastleNextFailureStopsTrading}
       - eval_time: 17m
@@ -513,6 +522,10 @@ tests:
     input_series:
       - {series: 'castle_peers_connected{job="castle", instance="n1"}', values: "2+0x400"}
       - {series: 'castle_peers_connected{job="castle", instance="n2"}', values: "1+0x400"}
+      - {series: 'castle_voters{job="castle", instance="n1"}', values: "3+0x400"}
+      - {series: 'castle_is_learner{job="castle", instance="n1"}', values: "0+0x400"}
+      - {series: 'castle_voters{job="castle", instance="n2"}', values: "3+0x400"}
+      - {series: 'castle_is_learner{job="castle", instance="n2"}', values: "0+0x400"}
     alert_rule_test:
       - {eval_time: 1m, alertname: CastleCutOff}
       - eval_time: 3m
@@ -693,6 +706,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
             exp_annotations: {summary: "Cluster time is 2h 0m 0s ahead of the system clocks."}
+
+  - name: CastleRaiseOverdue
+    interval: 15s
+    input_series:
+      - {series: 'castle_raise_pending_seconds{job="castle", instance="n1"}', values: "604680+15x20 0x20"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: CastleRaiseOverdue}
+      - eval_time: 4m
+        alertname: CastleRaiseOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
+            exp_annotations: {summary: "n1 was upgraded a week ago, but the new behaviour version is not active."}
+      - {eval_time: 6m, alertname: CastleRaiseOverdue}
 
   - name: CastleCertificate
     interval: 15s

@@ -12,10 +12,10 @@ groups:
         annotations:
           summary: "The cluster has no leader, so trading has stopped."
 
-      # A slow voter is not ready, but still counts for a majority. Release 0.5 exports neither castle_slow nor castle_voters.
+      # A slow voter is not ready, but still counts for a majority. Without a scraped leader, three voters are assumed.
       - alert: CastleNextFailureStopsTrading
         expr: |
-          sum by (job) ((castle_ready + sum without (cause) (castle_slow) or castle_ready) unless castle_is_learner == 1)
+          sum by (job) ((castle_ready + sum without (cause) (castle_slow)) unless castle_is_learner == 1)
             <= (floor(max by (job) (castle_voters and castle_is_leader == 1) / 2) + 1 or 2 * group by (job) (castle_ready))
         for: 5m
         labels: {severity: page}
@@ -198,9 +198,8 @@ groups:
         annotations:
           summary: "The Raft term changed {{ $value }} times in 15 minutes."
 
-      # Release 0.5 does not export castle_voters.
       - alert: CastleCutOff
-        expr: castle_peers_connected < castle_voters - 1 + castle_is_learner or castle_peers_connected < 2 unless castle_voters
+        expr: castle_peers_connected < castle_voters - 1 + castle_is_learner
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -300,6 +299,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Cluster time is {{ $value | humanizeDuration }} ahead of the system clocks."
+
+      - alert: CastleRaiseOverdue
+        expr: castle_raise_pending_seconds >= 7 * 86400
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} was upgraded a week ago, but the new behaviour version is not active."
 
       - alert: CastleCertificate
         expr: castle_tls_certificate_end_seconds - time() < 14 * 86400 or castle_tls_certificate_refused == 1
