@@ -20,7 +20,7 @@ struct ClusterGenesis {
   var mayBootstrap: Bool
   /// The genesis stored in the data directory; `nil` if an older version created the directory.
   var storedText: [UInt8]?
-  /// The parsed genesis file. Older versions identify the cluster by `hash`, the hash of its bytes.
+  /// The parsed genesis file. `hash` is that of its bytes, which identifies a cluster that release 0.1 created.
   var file: (path: String, contents: Genesis.Contents, hash: [UInt8])?
 
   /// - Throws: if a new cluster's genesis file is missing, unreadable or invalid.

@@ -14,7 +14,9 @@
 //   EXNODE_DRILL_READER_MS=N        how long a read replica may be unreachable before removal
 //   EXNODE_DRILL_HISTORY_MS=N       history retention in the state store, instead of days
 //   EXNODE_DRILL_CHECK_MS=N         the interval between checks of the store; every 30th audits funds
-//   EXNODE_DRILL_NEWEST_LEVEL=N     simulates a binary that supports behaviour versions up to N
+//   EXNODE_DRILL_NEWEST_LEVEL=N     simulates a binary that supports behaviour versions up to N, at least
+//                                   the minimum
+//   EXNODE_DRILL_RUN_TIME=FILE      adds the seconds in FILE to the time for which the node has run its release
 //   EXNODE_DRILL_HASH_INTERVAL=N    the number of entries between state hash comparisons
 //   EXNODE_DRILL_DEMO=FOLDER        the admin port serves FOLDER/count.json and writes the id of
 //                                   a node to FOLDER/kill, for demo/demo.sh to kill it
@@ -81,7 +83,7 @@ enum Drills {
     func drops(_ node: NodeID) -> Bool { words(path).contains { UInt64($0) == node.value } }
   }
 
-  /// Simulates wall clock skew.
+  /// Simulates clock skew.
   struct ClockSkew: Sendable {
     fileprivate let path: String
 
@@ -110,6 +112,7 @@ enum Drills {
   static func rowCorrupter() -> RowCorrupter? { text("WRONG_ROW").map { RowCorrupter(path: $0) } }
   static func messageFilter() -> MessageFilter? { text("DEAF").map { MessageFilter(path: $0) } }
   static func clockSkew() -> ClockSkew? { text("CLOCK").map { ClockSkew(path: $0) } }
+  static func addedRunTime() -> ClockSkew? { text("RUN_TIME").map { ClockSkew(path: $0) } }
   static func stateCorrupter() -> StateCorrupter? {
     text("WRONG_STATE").map { StateCorrupter(path: $0) }
   }
@@ -125,7 +128,7 @@ enum Drills {
 
   /// The highest behaviour version that this node applies.
   static func newestBehaviour() -> UInt32 {
-    let behaviours = Int(Behaviour.first)...Int(Behaviour.newest)
+    let behaviours = Int(Behaviour.minimum)...Int(Behaviour.newest)
     return number("NEWEST_LEVEL", behaviours).map { UInt32($0) } ?? Behaviour.newest
   }
 

@@ -37,6 +37,7 @@ struct NodeFiles {
   private var oldConfiguration: Configuration?
   let reserve: SpaceReserve
   let boots: BootFile
+  let release: ReleaseClock
 
   /// Opens the files, creating them in a new directory.
   ///
@@ -81,7 +82,8 @@ struct NodeFiles {
     }
     return NodeFiles(
       directory: directory, log: store, recovered: recovered, state: state, marker: marker,
-      storeCorruption: storeCorruption, oldConfiguration: nil, reserve: reserve, boots: boots)
+      storeCorruption: storeCorruption, oldConfiguration: nil, reserve: reserve, boots: boots,
+      release: ReleaseClock(directory, boots.history, log: log))
   }
 
   /// Opens the log, repairs any corruption, and aligns it with an installed snapshot. `marker` is

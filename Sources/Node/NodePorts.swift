@@ -45,7 +45,7 @@ struct NodePorts {
     let peers = PeerNetwork(
       context: PeerContext(
         id: settings.id, secrets: PeerSecret.all(settings.clusterSecrets + settings.nextSecrets),
-        tls: try peerTLS(settings, shared),
+        tls: settings.clusterSecrets.isEmpty ? nil : try PeerCertificate(),
         hooks: hooks(queues, shared, ClusterSearch(files, genesis, shared)),
         metrics: shared.metrics, log: shared.log),
       own: settings.ownPeerAddress, others: settings.others)
@@ -64,7 +64,7 @@ struct NodePorts {
     let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
     let admin = AdminService(
-      api: api, secrets: secrets, state: files.state, shared: shared, queues: queues,
+      api: api, secrets: secrets, files: files, shared: shared, queues: queues,
       facts: NodeInfo(
         settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
@@ -159,15 +159,6 @@ struct NodePorts {
     }
   }
 
-  /// Returns the TLS configuration for peer connections. TLS becomes mandatory at `Behaviour.users`, when no member
-  /// can be too old to support it.
-  private static func peerTLS(_ settings: NodeSettings, _ shared: NodeShared) throws -> PeerTLS? {
-    guard !settings.clusterSecrets.isEmpty else { return nil }
-    return PeerTLS(certificate: try PeerCertificate()) {
-      shared.status.withLock { $0.behaviour } >= Behaviour.users
-    }
-  }
-
   private static func hooks(
     _ queues: NodeQueues, _ shared: NodeShared, _ search: ClusterSearch
   ) -> PeerHooks {
@@ -182,10 +173,10 @@ struct NodePorts {
           handshake: handshake, peer: peer, connection: connection, verdict: verdict)
         queues.core.post(.greet(arrival))
       },
-      rejected: { node, reason, handshake in
-        search.rejected(by: node, reason, handshake)
-        let decoded = handshake.flatMap { try? HandshakeMessage(decoding: $0) }
-        queues.core.post(.refused(by: node, reason: reason, decoded))
+      rejected: { node, bytes in
+        guard let handshake = try? HandshakeMessage(decoding: bytes) else { return }
+        search.rejected(by: node, handshake)
+        queues.core.post(.refused(handshake))
       },
       receive: { node, connection, payload in
         if let messageFilter, messageFilter.drops(node) { return }

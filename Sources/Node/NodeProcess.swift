@@ -224,7 +224,8 @@ struct NodeThreads {
     let compactor = LogCompactor(store: files.log, queues: queues, shared: shared)
     let snapshots = SnapshotThread(
       files: files, peers: peers, queues: queues, shared: shared, loops: loops, history: history)
-    let boots = BootThread(file: files.boots, queues: queues, shared: shared)
+    let boots = BootThread(
+      file: files.boots, release: files.release, queues: queues, shared: shared)
     let mail = MailThread(
       mail.settings, composer: mail.composer, queues: queues, shared: shared, loops: loops)
     let log = LogThread(shared: shared)
@@ -260,6 +261,7 @@ struct NodeThreads {
     try? core.wait()
     queues.boots.post(.stop)
     queues.disk.post(.stop)
+    boots.join()
     disk.join()
     // The log now has every applied entry, unless the disk is full.
     if !shared.logWaits.load(ordering: .relaxed) { sealed.allowCommits(upTo: .max) }

@@ -59,6 +59,9 @@ public struct DirectoryHistory: Hashable, Sendable {
   /// The nonce of the process that currently uses the directory.
   public var nonce: UInt64 { starts.last?.nonce ?? 0 }
 
+  /// The nonce of the process that used the directory before, if any.
+  public var previousNonce: UInt64? { starts.dropLast().last?.nonce }
+
   /// Records that a new process has opened the directory.
   public mutating func start(nonce: UInt64) {
     age += 1

@@ -20,10 +20,10 @@ extension Coordinator {
   public var configuration: Configuration? { consensus.configuration }
 
   /// Whether this node can serve clients: it knows the leader, has applied the genesis and an entry
-  /// of the current term, and has no fault that forbids serving.
+  /// of the current term, has the minimum behaviour version, and has no fault that forbids serving.
   public var canServe: Bool {
     consensus.leader != nil && machine.marker.applied.term == consensus.term
-      && !machine.marker.genesisHash.isEmpty && mayServe
+      && !machine.marker.genesisHash.isEmpty && !isBelowMinimum && mayServe
   }
 
   /// Whether clients should be sent to this node: it can serve them, and is neither stale nor slow.
@@ -105,7 +105,7 @@ extension Coordinator {
     let impairments: [Impairment] = [
       .damagedStore, .wrongState, .olderExchange, .rolledBackDirectory,
     ]
-    var faults = impairments.compactMap { reason($0) }
+    var faults = impairments.compactMap { reason($0) } + outdatedMembers.map { reasonOutdated($0) }
     if let index = machine.agreement.divided {
       faults.append(
         "no majority of voters agrees on the state at index \(index), so writes are halted:"
@@ -143,7 +143,7 @@ extension Coordinator {
 
   /// The faults that need no operator.
   private var passingFaults: [String] {
-    var faults = [reason(.damagedLog)].compactMap { $0 }
+    var faults = [reason(.damagedLog), reasonBelowMinimum].compactMap { $0 }
     if client.isActive {
       let source = client.source.map { "node \($0)" } ?? "the next available peer"
       faults.append("fetching a snapshot of at least index \(client.atLeast) from \(source)")

@@ -106,7 +106,7 @@ public struct Coordinator: ~Copyable {
     var machine = try Self.machine(restored, rows, settings, accounts, seed: seed)
     machine.keep(by: identity)
     machine.setWorkLimits(settings.work)
-    let (marker, behaviour) = (machine.marker, machine.behaviourVersion)
+    let marker = machine.marker
     try Self.check(marker, restored, genesisHash)
     self.machine = machine
     self.bootstrap = bootstrap
@@ -121,7 +121,8 @@ public struct Coordinator: ~Copyable {
     retention.appended(restored.entries)
     forwarding = Forwarding(boot: seed)
     reports = StateReports(own: identity)
-    gate = BehaviourGate(node: identity.id, newest: settings.newestBehaviour)
+    gate = BehaviourGate(
+      node: identity.id, minimum: settings.minimumBehaviour, newest: settings.newestBehaviour)
     rollbacks = RollbackDetector(
       own: identity, history: restored.history, heard: restored.boots)
     admission = Admission(
@@ -139,7 +140,7 @@ public struct Coordinator: ~Copyable {
     origin = Origin(consensus.configuration, last: restored.entries.last, of: identity)
     origin.successor = SuccessorClaim.successor(of: consensus.configuration, in: restored.boots)
     clock = ClusterClock(voters: voters.count)
-    throttle = WriteThrottle(settings, behaviour: behaviour)
+    throttle = WriteThrottle(settings)
     pending = PendingTable(
       limit: settings.pendingMax, accountShare: settings.accountShare, seed: seed)
     queue = ProposalQueue(countMax: settings.queueMax, bytesMax: settings.queueBytesMax, seed: seed)
@@ -171,6 +172,7 @@ public struct Coordinator: ~Copyable {
     tickSnapshots(now, &effects)
     expireRequests(now, &effects)
     updateThrottle(now)
+    raiseToMinimum(now)
     flush(now, &effects)
   }
 
@@ -212,7 +214,7 @@ public struct Coordinator: ~Copyable {
     case .snapshot(let message):
       take(message, from: peer, now, &effects)
     case .refusal(let refusal):
-      take(refusal, from: peer, &effects)
+      take(refusal, from: peer, now, &effects)
     case .age(let age): note(age: age, of: peer, &effects)
     // Node handles these messages itself.
     case .adminRequest, .adminResponse, .statusReport, .repair: break

@@ -1,7 +1,7 @@
 // NodeStatusReport: the status report that each node sends its peers every second, so that any node
 // can show the whole cluster's status.
 //
-// Invariants: reports are informational only. Decoding is bounded, never traps, and ignores fields
+// Invariants: no safety rule depends on a report. Decoding is bounded, never traps, and ignores fields
 // added by later versions.
 // Not here: sending and storing reports (Node's ClusterStatistics), and their JSON form (Admin's
 // NodeHandlers).
@@ -39,14 +39,15 @@ public struct NodeStatusReport: Hashable, Sendable {
   public var slowestLag: UInt64 = 0
   /// The names of the cluster secrets that the node has, up to `secretsMax`.
   public var secrets: [SecretName] = []
-  /// The newest behaviour version that the node supports, or 0 if its binary predates this field.
+  /// The newest behaviour version that the node supports.
   public var newestBehaviour: UInt32 = 0
-  /// The listen address of the admin port, or empty if the binary predates this field.
+  /// The listen address of the admin port.
   public var adminAddress = ""
-  /// The gaps in the node's configuration, or `nil` if the binary predates this field.
-  public var gaps: Set<Gap>?
+  /// The gaps in the node's configuration.
+  public var gaps: Set<Gap> = []
   /// The last time at which the backup held every committed entry, or 0.
   public var restorableTime: Int64 = 0
+  public var release = ReleaseRecord()
 
   /// A finding for the go-live checklist. Raw values are bit positions in the report: never renumber them.
   public enum Gap: UInt32, CaseIterable, Sendable {
@@ -79,10 +80,9 @@ extension NodeStatusReport {
     for secret in secrets.prefix(Self.secretsMax) { writer.u32(secret.value) }
     writer.u32(newestBehaviour)
     writer.blob16(Array(adminAddress.utf8.prefix(Self.textMax)))
-    if let gaps {
-      writer.u32(Gap.allCases.filter(gaps.contains).reduce(0) { $0 | 1 << $1.rawValue })
-      writer.i64(restorableTime)
-    }
+    writer.u32(Gap.allCases.filter(gaps.contains).reduce(0) { $0 | 1 << $1.rawValue })
+    writer.i64(restorableTime)
+    release.encode(into: &writer)
     return writer.bytes
   }
 
@@ -106,17 +106,16 @@ extension NodeStatusReport {
     syncTime = try reader.u64()
     commitTime = try reader.u64()
     slowestLag = try reader.u64()
-    // Reports from older versions end here.
-    if reader.left > 0 { zone = try text() }
-    guard reader.left > 0 else { return }
+    zone = try text()
     for _ in 0..<min(Int(try reader.u8()), Self.secretsMax) {
       secrets.append(SecretName(try reader.u32()))
     }
-    if reader.left > 0 { newestBehaviour = try reader.u32() }
-    if reader.left > 0 { adminAddress = try text() }
-    guard reader.left > 0 else { return }
+    newestBehaviour = try reader.u32()
+    adminAddress = try text()
     let bits = try reader.u32()
     gaps = Set(Gap.allCases.filter { bits >> $0.rawValue & 1 == 1 })
     restorableTime = try reader.i64()
+    // The reports of release 0.6 end here.
+    if reader.left > 0 { release = try ReleaseRecord(decoding: &reader) }
   }
 }

@@ -49,7 +49,7 @@ public struct PeerMessage: Sendable {
     case adminRequest(ForwardedAdminMessage<ClusterRequest>)
     /// The response to a forwarded admin request.
     case adminResponse(ForwardedAdminMessage<ClusterResult>)
-    /// The sender's status report for operators. Older versions ignore it.
+    /// The sender's status report for operators.
     case statusReport(NodeStatusReport)
     case repair(RepairMessage)
     case probe(Probe)

@@ -35,7 +35,7 @@ public struct ReplicaSettings: Sendable {
   /// about 100 MB.
   public var changesOutstandingMax = 500_000
   /// The capacity of the outcome table, in outcomes and reply bytes. Writes are paced so that it
-  /// does not fill. `nil` selects the default (see `outcomeCapacity`).
+  /// does not fill. `nil` selects `standardDuplicatesMax`, and 350 bytes for each outcome.
   public var duplicatesMax: Int?
   public var duplicateBytesMax: Int?
   /// One account may use at most 1/`accountShare` of the pending writes, so that it cannot starve
@@ -71,7 +71,8 @@ public struct ReplicaSettings: Sendable {
   /// Whether this node may bootstrap a cluster with other new nodes. If `false`, it can only join
   /// one.
   public var mayBootstrap = true
-  /// The newest behaviour version that this node supports. Lower it to emulate an older binary.
+  /// The behaviour versions at which this node serves. Lower them to emulate the previous release.
+  public var minimumBehaviour = Behaviour.minimum
   public var newestBehaviour = Behaviour.newest
   /// The maximum number of pending reads on this node. Further reads fail immediately.
   public var readsMax = 8192
@@ -82,15 +83,6 @@ public struct ReplicaSettings: Sendable {
 
   /// The default `duplicatesMax`. It sustains about 100,000 writes per second.
   public static let standardDuplicatesMax = 8_000_000
-
-  /// Returns the capacity of the outcome table at a behaviour version. The default is lower while
-  /// the cluster may contain older binaries, because they hold every reply in memory.
-  func outcomeCapacity(at behaviour: UInt32) -> OutcomeTable.Usage {
-    let count =
-      duplicatesMax
-      ?? (behaviour >= Behaviour.compactOutcomes ? Self.standardDuplicatesMax : 400_000)
-    return OutcomeTable.Usage(count: count, replyBytes: duplicateBytesMax ?? count * 350)
-  }
 
   /// The default Raft settings, for 10 ms ticks.
   public static var standardConsensus: Settings {

@@ -123,8 +123,8 @@ struct Swarm {
   var genesisBehaviour = Behaviour.newest
   /// When the operator starts raising the version, or `nil` for never.
   var raiseAfter: Int64?
-  /// The nodes that start with an older binary, and the highest version that each supports.
-  var oldBinaries: [Int: UInt32] = [:]
+  /// The positions of the nodes that start with the previous release.
+  var oldBinaries: [Int] = []
   /// Whether operators replace the nodes one by one, oldest first, until no initial member is left.
   var replacesAllNodes = false
   // Faults
@@ -170,12 +170,10 @@ struct Swarm {
     guard random.chance(60) else { return }
     let isOld = random.chance(50)
     // The cluster may be bootstrapped by mixed binaries, or before newer ones existed.
-    genesisBehaviour = random.pick([1, 1, 2, 3, Behaviour.newest])
+    genesisBehaviour = random.pick([1, 18, Behaviour.minimum, Behaviour.minimum, Behaviour.newest])
     raiseAfter = random.among(2_000_000..<40_000_000)
     guard isOld else { return }
-    for position in 0..<nodes + spares where random.chance(40) {
-      oldBinaries[position] = random.pick(Array(Behaviour.first..<Behaviour.newest))
-    }
+    oldBinaries = (0..<nodes + spares).filter { _ in random.chance(40) }
   }
 
   private mutating func drawSnapshots(_ random: inout SeededRandom) {
@@ -264,7 +262,7 @@ struct Swarm {
     "nodes=\(nodes) tick=\(tick) append=\(batching.entriesPerAppend)x\(batching.inflightAppends)"
       + " delay=\(network.delay) disk=\(diskDelay) loss=\(network.lossPercent)% repeat=\(network.repeatPercent)%"
       + " hashes=\(hashInterval) trailing=\(trailingBytes) retained=\(retainedBytes) floor=\(floor)"
-      + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldBinaries.values.sorted())")
+      + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldBinaries)")
       + (replacesAllNodes ? " renews" : "")
       + (preference.priorities.isEmpty
         ? "" : " priorities=\(preference.priorities)/\(preference.stableTimeouts)")

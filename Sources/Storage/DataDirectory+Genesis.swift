@@ -63,12 +63,10 @@ extension DataDirectory {
 
   /// Schedules a switch to the cluster with this genesis hash. The switch happens at the next
   /// start, provided that the log is still empty.
-  ///
-  /// - Parameter genesis: the cluster's genesis if this node may bootstrap it, otherwise empty.
-  public func join(genesisHash: [UInt8], genesis: [UInt8] = []) throws(StorageError) {
+  public func join(genesisHash: [UInt8]) throws(StorageError) {
     precondition(
       genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash must have 32 bytes")
-    try disk.replace(DiskPath.join(path, Self.joinsName), with: genesisHash + genesis)
+    try disk.replace(DiskPath.join(path, Self.joinsName), with: genesisHash)
   }
 
   /// Switches clusters. Every step is idempotent: a crash leaves either the old directory or the

@@ -1,140 +1,170 @@
-"""The behaviour version rises on real nodes whose programs are not all as new, and never beyond what one applies."""
+"""The behaviour version rises on real nodes, by itself or on request, and never beyond what a member supports."""
 
+import contextlib
+import http.client
+import json
 import os
 import signal
 import subprocess
-import time
 
 import pytest
 
-from castle import Cluster, until
-from test_exctl import ok, refused
+from castle import until
+from rolling import DAY, MINIMUM, NEWEST, Fleet
+from test_exctl import DONE, exctl, ok, refused
 from test_handover import Crowd
 
-OLD = {"EXNODE_DRILL_NEWEST_LEVEL": "3"}
-
-
-class Fleet:
-    """A cluster, and which of its nodes are started as an older program."""
-
-    def __init__(self):
-        self.cluster = Cluster(extra=["--request-weight-per-minute", "10000000"])
-        self.old = {0, 1, 2}
-
-    def variables(self, node):
-        return OLD if node in self.old else {}
-
-    def renew(self, node, how=signal.SIGTERM):
-        """The node ends, and begins again with the newer program."""
-        self.cluster.kill(node, how)
-        self.old.discard(node)
-        self.cluster.serve(node)
-
-    def levels(self):
-        """As each node shows it."""
-        return [
-            self.cluster.admin("GET", "/admin/v1/settings", node=node)["level"]
-            for node in self.cluster.alive()]
+RAISE = "settings", "behaviour", str(NEWEST)
+# A fresh run time, allowing for a slow test.
+A_DAY = range(DAY - 600, DAY + 1)
 
 
 @pytest.fixture
 def fleet():
-    """Founded by three nodes of the older program."""
     fleet = Fleet()
-    with fleet.cluster.environment(fleet.variables), fleet.cluster:
+    with fleet.cluster:
         yield fleet
 
 
 def raised(fleet):
-    """All with the newer program, and at its level."""
-    for node in range(3):
-        fleet.renew(node)
-    assert ok(fleet.cluster, "settings", "level", "4")["level"] == 4
+    fleet.upgrade()
+    assert ok(fleet.cluster, *RAISE)["level"] == NEWEST
+    fleet.wait_version(NEWEST)
 
 
-def test_a_level_waits_for_the_last_old_program_and_outlives_the_leader(fleet):
+def call(cluster, agent, method, path, body=None, token=None, source="127.0.0.1"):
+    link = http.client.HTTPConnection("127.0.0.1", cluster.admin_ports[0], timeout=30, source_address=(source, 0))
+    with contextlib.closing(link):
+        headers = {"Authorization": f"Bearer {token or cluster.token}", "User-Agent": agent}
+        link.request(method, f"/admin/v1/{path}", body, headers)
+        response = link.getresponse()
+        return response.status, json.load(response)
+
+
+def test_the_version_rises_when_every_voter_has_run_for_a_day(fleet):
     cluster = fleet.cluster
-    assert fleet.levels() == [3, 3, 3]
-    assert [node["newestLevel"] for node in ok(cluster, "status")] == [3, 3, 3]
+    with Crowd(cluster) as crowd:
+        for node in 0, 1:
+            fleet.restart(node)
+        fleet.add_run_time(7 * DAY, 0, 1)
+        fleet.wait_for("node 3, which runs an earlier release")
+        shown = exctl(cluster, "status")[1]
+        assert f"a rollback is still possible: behaviour version {NEWEST} waits for node 3" in shown
+        code, out, _ = exctl(cluster, "health")
+        assert code == DONE
+        assert f"warning: nodes 1, 2: behaviour version {NEWEST} has been pending for over a week" in out
+        assert cluster.metrics(0)["castle_raise_pending_seconds"] >= 7 * DAY
+
+        fleet.restart(2)
+        fleet.wait_for(seconds_left=A_DAY)
+        fleet.add_run_time(DAY - 3600, 2)
+        # A restart keeps the run time, and a rollback discards it.
+        fleet.restart(2)
+        fleet.wait_for(seconds_left=range(3000, 3600))
+        assert "the rollback ends in " in exctl(cluster, "status")[1]
+        fleet.restart(2, is_old=True)
+        fleet.restart(2)
+        fleet.wait_for(seconds_left=A_DAY)
+
+        fleet.stop(0)
+        fleet.add_run_time(DAY, 2)
+        fleet.wait_for("node 1, which is absent")
+        cluster.serve(0)
+        fleet.wait_version(NEWEST)
+        crowd.goes_on(100)
+    assert crowd.troubles() == []
+    for node in range(3):
+        assert cluster.told(node)["raise"] is None
+        metrics = cluster.metrics(node)
+        assert (metrics["castle_behaviour_version"], metrics["castle_raise_pending_seconds"]) == (NEWEST, 0)
+    assert "warning" not in exctl(cluster, "health")[1]
+
+
+def test_the_raise_waits_for_the_tools_that_it_cuts_off(fleet):
+    cluster = fleet.cluster
+    fleet.upgrade()
+    backup, connector = ("exctl", "POST", "snapshots", b"{}"), ("excustody", "GET", "status")
+    # Neither a stranger nor another command of an old exctl counts.
+    assert call(cluster, *connector, token="x" * 32)[0] == 401
+    assert call(cluster, "exctl", "GET", "status")[0] == 200
+    fleet.wait_for(seconds_left=A_DAY)
+    fleet.add_run_time(DAY - 1800)
+    assert [call(cluster, *request)[0] for request in (backup, connector)] == [200, 200]
+    assert "the connector at 127.0.0.1 runs an earlier release" in cluster.log(0)
+    fleet.restart(0)
+    fleet.add_run_time(1800)
+    fleet.wait_for("a backup", "a connector")
+    # An upgraded backup ends the wait early only if it has the old one's address.
+    assert call(cluster, *backup, source="127.0.0.2")[0] == 200
+    current = "exctl/" + cluster.told(0)["version"], *backup[1:]
+    assert call(cluster, *current)[0] == 200
+    fleet.add_run_time(3600)
+    fleet.wait_for("a backup")
+    assert call(cluster, *current, source="127.0.0.2")[0] == 200
+    fleet.add_run_time(300)
+    fleet.wait_version(NEWEST)
+    for request in backup, connector:
+        status, answer = call(cluster, *request)
+        assert status == 426 and f"this {request[0]} is too old for behaviour version {NEWEST}" in answer["error"]
+    assert call(cluster, "exctl", "GET", "status")[0] == 200
+
+
+def test_an_operator_raises_the_version_sooner_but_not_past_an_old_node(fleet):
+    cluster = fleet.cluster
+    assert [node["newestLevel"] for node in ok(cluster, "status")] == [MINIMUM] * 3
     with Crowd(cluster):
-        last = cluster.leader()
-        for node in {0, 1, 2} - {last}:
-            fleet.renew(node)
-        known = sorted(node["newestLevel"] for node in ok(cluster, "status"))
-        assert known[0] == 3 and known[1] == known[2] > 4
-        # exctl asks first; the leader knows by itself, whoever leads.
-        said = refused(cluster, "settings", "level", "4")
-        assert f"node {last + 1} does not support behaviour version 4" in said
-        said = refused(cluster, "settings", "level", "4", "--force")
-        assert f"behaviour version 4 is refused: node {last + 1}" in said and "supports versions 1 to 3" in said
-        ok(cluster, "leader", "transfer", "--to", str((last + 1) % 3 + 1))
-        while cluster.leader() == last:
-            time.sleep(0.05)
-        said = refused(cluster, "settings", "level", "4", "--force")
-        assert f"behaviour version 4 is refused: node {last + 1} supports versions 1 to 3" in said
-        assert fleet.levels() == [3, 3, 3]
+        for node in 0, 1:
+            fleet.restart(node)
+        assert f"node 3 does not support behaviour version {NEWEST}" in refused(cluster, *RAISE)
+        for leader in 2, 0:
+            if cluster.leader() != leader:
+                ok(cluster, "leader", "transfer", "--to", str(leader + 1))
+            until(30, "no transfer", lambda leader=leader: cluster.leader() == leader)
+            said = refused(cluster, *RAISE, "--force")
+            assert f"behaviour version {NEWEST} is refused: node 3" in said and f"versions 1 to {MINIMUM}" in said
+        assert fleet.versions() == [MINIMUM] * 3
 
-        fleet.renew(last, signal.SIGKILL)
-        assert ok(cluster, "settings", "level", "4")["level"] == 4
-        assert fleet.levels() == [4, 4, 4]
-        leader = cluster.leader()
-        cluster.kill(leader)
-        cluster.leader()
-        cluster.wait_ready()
-        assert fleet.levels() == [4, 4]
-        cluster.serve(leader)
-        assert fleet.levels() == [4, 4, 4]
-        assert "only be raised" in refused(cluster, "settings", "level", "3")
+        fleet.restart(2, how=signal.SIGKILL)
+        assert ok(cluster, *RAISE)["level"] == NEWEST
+        fleet.restart(cluster.leader(), how=signal.SIGKILL)
+        assert fleet.versions() == [NEWEST] * 3
+        assert "only be raised" in refused(cluster, "settings", "behaviour", str(MINIMUM))
 
 
-def test_an_older_program_refuses_a_state_of_a_newer_level(fleet):
+def test_an_older_program_refuses_a_state_of_a_newer_version(fleet):
     cluster = fleet.cluster
     raised(fleet)
     node = (cluster.leader() + 1) % 3
     # It writes its state out as it stops.
-    cluster.kill(node, signal.SIGTERM)
+    fleet.stop(node)
     done = subprocess.run(
-        cluster.arguments(node), env={**os.environ, **OLD}, stdin=subprocess.DEVNULL,
-        capture_output=True, text=True, timeout=20)
+        cluster.arguments(node), env={**os.environ, "EXNODE_DRILL_NEWEST_LEVEL": str(MINIMUM)},
+        stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=20)
     lines = (done.stderr + done.stdout).strip().splitlines()
     assert done.returncode == 1 and len(lines) == 1, lines
-    assert "the state of this node is at behaviour version 4, but this binary supports only up to 3" in lines[0]
+    assert f"this node is at behaviour version {NEWEST}, but this binary supports only up to {MINIMUM}" in lines[0]
     # Nothing of it was thrown away.
     cluster.serve(node)
-    assert "at behaviour version 4" not in cluster.log(node)
-    assert fleet.levels() == [4, 4, 4]
+    assert f"at behaviour version {NEWEST}" not in cluster.log(node)
+    assert fleet.versions() == [NEWEST] * 3
     cluster.check_hashes()
 
 
-def test_an_older_program_halts_at_a_newer_level_in_its_log(fleet):
+def test_an_older_program_halts_at_a_newer_version_in_its_log(fleet):
     cluster = fleet.cluster
     raised(fleet)
     node = (cluster.leader() + 1) % 3
-    # What it has in memory is lost: the level is in its log alone.
+    # What it has in memory is lost: the version is in its log alone.
     cluster.kill(node)
     fleet.old.add(node)
     cluster.start(node)
     until(30, "it does not halt", lambda: "apply halted" in (cluster.status(node) or {"reason": ""})["reason"])
     state = cluster.told(node)
-    assert "raises the behaviour version to 4, but this binary supports only up to 3" in state["reason"]
+    assert f"raises the behaviour version to {NEWEST}, but this binary supports only up to {MINIMUM}" in state["reason"]
     assert not state["ready"]
     # The others go on, and nobody takes its state for wrong.
     cluster.admin("POST", "/admin/v1/accounts", {"name": "later", "permissions": []}, node=cluster.leader())
     assert cluster.metrics(node)["castle_ready"] == 0
-    fleet.renew(node)
-    assert fleet.levels() == [4, 4, 4]
-    cluster.check_hashes()
-
-
-def test_a_key_that_older_programs_cannot_read_waits_for_its_level(fleet):
-    raised(fleet)
-    cluster = fleet.cluster
-    cluster.customer("anna")
-    for node in range(3):
-        url = f"http://127.0.0.1:{cluster.admin_ports[node]}"
-        said = refused(cluster, "key", "create", "anna", "--label", "bot", urls=url)
-        assert "this request needs behaviour version 5; run 'exctl settings behaviour 5'" in said, node
-    assert len(ok(cluster, "key", "create", "anna")["secretKey"]) == 64
-    assert ok(cluster, "settings", "behaviour", "5")["level"] == 5
-    assert ok(cluster, "key", "create", "anna", "--label", "bot")["label"] == "bot"
+    fleet.restart(node)
+    assert fleet.versions() == [NEWEST] * 3
     cluster.check_hashes()

@@ -342,10 +342,10 @@ def test_settings_of_the_exchange_are_shown_and_changed(cluster):
     assert ok(cluster, "settings", "refuse", "--none")["refused"] == []
     assert ok(cluster, "settings", "limits", "--max-orders", "50")["maxOrders"] == 50
     assert ok(cluster, "settings", "limits", "--none")["maxOrders"] == 0
-    assert "does not support behaviour version" in refused(cluster, "settings", "level", "1000")
+    assert "does not support behaviour version" in refused(cluster, "settings", "behaviour", "1000")
     assert "the leader, supports versions 1 to" in refused(
-        cluster, "settings", "level", "1000", "--force")
-    assert "only be raised" in refused(cluster, "settings", "level", "1")
+        cluster, "settings", "behaviour", "1000", "--force")
+    assert "only be raised" in refused(cluster, "settings", "behaviour", "1")
     assert ok(cluster, "settings")["level"] == settings["level"]
 
 
@@ -399,7 +399,7 @@ SETTINGS = [
     (("settings", "serve"), (), ()),
     (("settings", "limits"), ("--max-orders", "50", "--max-order-lists", "7"), ("--none",)),
     (("settings", "discount"), ("QUOT", "--factor", "0.5"), ("--none",)),
-    (("settings", "level"), (), ()),
+    (("settings", "behaviour"), (), ()),
     (("asset", "limit", "QUOT"), ("12.5",), ("--none",)),
     (("account", "limits", "quin"), ("--per-10-seconds", "7", "--per-day", "8"), ()),
     (("account", "discount", "quin"), ("on",), ("off",)),

@@ -59,7 +59,7 @@ def voter_urls(cluster):
 
 def test_a_replica_that_has_left_does_not_block_the_behaviour_version():
     cluster, old = Cluster(), {0, 1, 2, 3, 4}
-    with cluster.environment(lambda node: {"EXNODE_DRILL_NEWEST_LEVEL": "9"} if node in old else {}), cluster:
+    with cluster.environment(lambda node: {"EXNODE_DRILL_NEWEST_LEVEL": "23"} if node in old else {}), cluster:
         (gone, _), (staying, flags) = add_reader(cluster), add_reader(cluster)
         ids = [cluster.told(node)["id"] for node in (gone, staying)]
         cluster.kill(gone)
@@ -67,14 +67,14 @@ def test_a_replica_that_has_left_does_not_block_the_behaviour_version():
             old.remove(node)
             cluster.kill(node, signal.SIGTERM)
             cluster.serve(node)
-        upgrade = ("settings", "behaviour", "10")
+        upgrade = ("settings", "behaviour", "24")
 
         def learners():
             return [member["id"] for member in cluster.told(cluster.leader())["members"]][3:]
 
         until(30, learners, lambda: learners() == ids[1:])
         # A replica that is running must still be upgraded first.
-        assert f"node {ids[1]} supports versions 1 to 9" in refused(cluster, *upgrade, urls=voter_urls(cluster))
+        assert f"node {ids[1]} supports versions 1 to 23" in refused(cluster, *upgrade, urls=voter_urls(cluster))
         cluster.kill(staying)
         until(30, "the version stays blocked", lambda: exctl(cluster, *upgrade, urls=voter_urls(cluster))[0] == DONE)
 

@@ -132,12 +132,9 @@ import Wire
     let bytes = PeerHandshake.rejection("no", call, handshake: introduction.encoded)
     let rejection = #expect(throws: PeerRejection.self) { try finish(bytes) }
     #expect(rejection?.description == "it rejected this node: no")
-    #expect(rejection?.introduction?.book == introduction.book)
-    // Older versions send only the reason.
-    let older = Array(bytes.dropLast(4 + introduction.encoded.count + 32))
-    let unsigned = #expect(throws: PeerRejection.self) { try finish(older) }
-    #expect(unsigned?.reason == "no")
-    #expect(unsigned?.introduction == nil)
+    #expect(rejection?.introduction.book == introduction.book)
+    let unsigned = Array(bytes.dropLast(4 + introduction.encoded.count + 32))
+    #expect(throws: WireError.self) { try finish(unsigned) }
   }
 
   @Test func `another protocol or version is named`() {

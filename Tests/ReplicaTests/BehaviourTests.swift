@@ -10,11 +10,21 @@ import Wire
 @testable import Simulator
 
 @Suite struct BehaviourTests {
-  /// Returns a serving cluster, its leader and the followers.
+  private static let (minimum, newest) = (Behaviour.minimum, Behaviour.newest)
+  /// The versions that the previous release supports.
+  private static let previous = 1...UInt16(minimum)
+  private static let raiseCommand = Command.setBehaviour(SetBehaviour(version: newest))
+  private static let tooOldToJoin =
+    "node 4 supports behaviour versions 1 to \(minimum), but the cluster is at version \(newest);"
+    + " upgrade the node first"
+
+  /// Returns a cluster that serves at the minimum version, its leader and the followers.
   private static func cluster(
     _ seed: UInt64
   ) throws -> (world: World, leader: SimNode, rest: [SimNode]) {
-    let world = try World.serving(seed)
+    var swarm = Swarm.calm
+    swarm.genesisBehaviour = minimum
+    let world = try World.serving(seed, swarm)
     let leader = try #require(world.leader)
     return (world, leader, world.nodes.filter { $0 !== leader })
   }
@@ -37,7 +47,7 @@ import Wire
     handshake.incarnation = 44
     handshake.initialMembers = [Member(id: NodeID(4), incarnation: 44)]
     handshake.configuration = nil
-    handshake.versions = 1...1
+    handshake.versions = previous
     #expect(boot.coordinator.greet(handshake, leader.now(world.time), &boot.effects) != .accept)
   }
 
@@ -69,11 +79,8 @@ import Wire
     for node in world.nodes {
       #expect(
         Self.raise(to: newest, at: node, world) == .refused(sentence), "node \(node.id)")
-      #expect(Self.behaviours(world) == [1, 1, 1])
+      #expect(Self.behaviours(world) == [Self.minimum, Self.minimum, Self.minimum])
     }
-    // A version that the node supports is accepted.
-    #expect(Self.isDone(Self.raise(to: UInt32(old), at: rest[0], world)))
-    #expect(Self.behaviours(world) == [UInt32(old), UInt32(old), UInt32(old)])
     try Self.sendHandshake(HandshakeMessage.ownVersions, rest[1], to: leader, world)
     #expect(Self.isDone(Self.raise(to: newest, at: rest[0], world)))
     #expect(Self.behaviours(world) == [newest, newest, newest])
@@ -85,14 +92,14 @@ import Wire
     let boot = try #require(leader.boot)
     boot.coordinator.peers.hellos.removeAll { $0.node == rest[0].id }
     let sentence =
-      "behaviour version 2 is refused: node \(rest[0].id) has not said which versions it supports;"
+      "behaviour version \(Self.newest) is refused: node \(rest[0].id) has not said which versions it supports;"
       + " start it so that it connects to the leader (node \(leader.id)), or remove it"
-    #expect(Self.raise(to: 2, at: leader, world) == .refused(sentence))
-    #expect(Self.raise(to: 2, at: rest[1], world) == .refused(sentence))
-    #expect(Self.behaviours(world) == [1, 1, 1])
+    #expect(Self.raise(to: Self.newest, at: leader, world) == .refused(sentence))
+    #expect(Self.raise(to: Self.newest, at: rest[1], world) == .refused(sentence))
+    #expect(Self.behaviours(world) == [Self.minimum, Self.minimum, Self.minimum])
     // A request that does not raise the version needs no handshakes and is left to the engine.
     boot.coordinator.peers.hellos.removeAll()
-    let same = Self.raise(to: 1, at: leader, world)
+    let same = Self.raise(to: Self.minimum, at: leader, world)
     #expect(Self.isDone(same))
   }
 
@@ -108,11 +115,8 @@ import Wire
     #expect(world.violations == [])
   }
 
-  @Test(arguments: [1, 2] as [UInt32])
-  func `a cluster bootstraps only at a version that all members support`(old: UInt32) throws {
-    var settings = Swarm.calm
-    settings.genesisBehaviour = Behaviour.newest
-    let world = World.directed(307, settings)
+  @Test func `a cluster bootstraps only at a version that all members support`() throws {
+    let (world, old) = (World.directed(307), Self.minimum)
     world.nodes[2].newestBehaviour = old
     world.startAll()
     #expect(world.run(upTo: 20_000_000) { world.isServing })
@@ -129,9 +133,7 @@ import Wire
   }
 
   @Test func `binaries of one release bootstrap a cluster at the genesis version`() throws {
-    var settings = Swarm.calm
-    settings.genesisBehaviour = Behaviour.newest
-    let world = try World.serving(308, settings)
+    let world = try World.serving(308)
     #expect(Self.behaviours(world) == [Behaviour.newest, Behaviour.newest, Behaviour.newest])
   }
 
@@ -190,18 +192,16 @@ import Wire
     let (world, leader, _) = try Self.cluster(305)
     let boot = try #require(leader.boot)
     Self.sendOldHandshake(at: leader, boot, world)
-    #expect(Self.isDone(Self.raise(to: 2, at: leader, world)))
+    #expect(Self.isDone(Self.raise(to: Self.newest, at: leader, world)))
     let outcome = try MemberTests.change(.add(NodeID(4), address: "d:1", promote: true), world)
     #expect(
       outcome
-        == .refused(
-          "node 4 supports behaviour versions 1 to 1, but the cluster is at version 2; upgrade the node first"
-        ))
+        == .refused(Self.tooOldToJoin))
   }
 
   @Test func `adding a node that has sent no handshake fails with an error code`() throws {
     let (world, leader, _) = try Self.cluster(312)
-    #expect(Self.isDone(Self.raise(to: 2, at: leader, world)))
+    #expect(Self.isDone(Self.raise(to: Self.newest, at: leader, world)))
     let boot = try #require(leader.boot)
     let request = MemberRequest.add(NodeID(4), address: "d:1", promote: true)
     boot.coordinator.changeMembers(request, 7, leader.now(world.time), &boot.effects)
@@ -217,24 +217,22 @@ import Wire
     let boot = try #require(leader.boot)
     Self.sendOldHandshake(at: leader, boot, world)
     for node in rest { world.setBlocked(leader, node, true) }
-    world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: leader)
+    world.ask(Self.raiseCommand, by: .admin, at: leader)
     world.run(5_000)
-    #expect(boot.coordinator.machine.behaviourVersion == 1)
+    #expect(boot.coordinator.machine.behaviourVersion == Self.minimum)
     let request = MemberRequest.add(NodeID(4), address: "d:1", promote: true)
     boot.coordinator.changeMembers(request, 7, leader.now(world.time), &boot.effects)
     #expect(
       boot.effects.memberResponses.map(\.outcome) == [
-        .refused(
-          "node 4 supports behaviour versions 1 to 1, but the cluster is at version 2; upgrade the node first"
-        )
+        .refused(Self.tooOldToJoin)
       ])
   }
 
   @Test func `writes queued behind a rejected write are executed`() throws {
     let (world, leader, rest) = try Self.cluster(303)
-    try Self.sendHandshake(1...1, rest[1], to: leader, world)
+    try Self.sendHandshake(Self.previous, rest[1], to: leader, world)
     let commands: [Command] = [
-      .addAsset(AddAsset(name: "A", scale: 2)), .setBehaviour(SetBehaviour(version: 2)),
+      .addAsset(AddAsset(name: "A", scale: 2)), Self.raiseCommand,
       .addAsset(AddAsset(name: "B", scale: 2)),
     ]
     let places = commands.map { command in
@@ -251,8 +249,8 @@ import Wire
 
   @Test func `a lost rejection is repeated when the write is resent`() throws {
     let (world, leader, rest) = try Self.cluster(310)
-    try Self.sendHandshake(1...1, rest[1], to: leader, world)
-    let number = world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: rest[0])
+    try Self.sendHandshake(Self.previous, rest[1], to: leader, world)
+    let number = world.ask(Self.raiseCommand, by: .admin, at: rest[0])
     let boot = try #require(leader.boot)
     let isRefused = { boot.coordinator.gate.hasRefused }
     try #require(world.run(upTo: 100_000) { isRefused() })
@@ -270,16 +268,16 @@ import Wire
       Issue.record("it ended as \(outcomes)")
       return
     }
-    #expect(Self.behaviours(world) == [1, 1, 1])
+    #expect(Self.behaviours(world) == [Self.minimum, Self.minimum, Self.minimum])
     // A new request for the same version succeeds.
-    #expect(Self.isDone(Self.raise(to: 2, at: rest[0], world)))
+    #expect(Self.isDone(Self.raise(to: Self.newest, at: rest[0], world)))
   }
 
   @Test func `a rejection from the leader of another term is ignored`() throws {
     let (world, leader, rest) = try Self.cluster(304)
     let boot = try #require(rest[0].boot)
     world.setBlocked(rest[0], leader, true)
-    let number = world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: rest[0])
+    let number = world.ask(Self.raiseCommand, by: .admin, at: rest[0])
     let id = try #require(world.operations[number].request).header.requestID
     let term = boot.coordinator.consensus.term
     func receiveRejection(_ term: Term, from node: SimNode) {

@@ -152,9 +152,7 @@ import Testing
   }
 
   @Test func `a countdown expires under the next leader, and the log then goes idle`() throws {
-    var swarm = Swarm.calm
-    swarm.genesisBehaviour = Behaviour.newest
-    let world = try World.serving(68, swarm)
+    let world = try World.serving(68)
     let customer = Venue.accounts[0]
     let order = PlaceOrder(
       account: customer.account, symbol: Venue.symbol, side: .buy, type: .limit,

@@ -26,7 +26,6 @@ import Testing
   func `a new leader finishes the stops, and then runs the waiting order once`(seed: UInt64) throws
   {
     var swarm = Swarm.calm
-    swarm.genesisBehaviour = Behaviour.boundedWork
     swarm.batching.work.entry = 2
     let world = try World.serving(seed, swarm)
     let leader = try #require(world.leader)

@@ -16,7 +16,6 @@ extension Swarm {
   /// Three machines that compare state hashes and compact logs often enough for short tests.
   static var calm: Swarm {
     var swarm = Swarm()
-    swarm.genesisBehaviour = Behaviour.first
     swarm.hashInterval = 32
     swarm.batching.windowBytes = 64 << 20
     swarm.trailingBytes = 0
@@ -24,6 +23,11 @@ extension Swarm {
     (swarm.snapshots.cuts.fileBytes, swarm.snapshots.cuts.chunkBytes) = (24_000, 3_000)
     return swarm
   }
+}
+
+extension Venue {
+  /// A genesis at the newest behaviour version, without customers.
+  static var bareGenesis: [Request] { definitions + genesis(at: Behaviour.newest).suffix(1) }
 }
 
 extension World {

@@ -109,7 +109,6 @@ import Wire
       .repair(
         .page(number: 1, RowPage(rows: [RowChange(key: [1], value: [2])], isLast: true), index: 3)),
       .repair(.refused(number: 1)),
-      .repair(.request(number: 1, RowRequest(from: [1], upTo: [2]), atLeast: 6, isLarge: true)),
       .repair(.chunk(number: 1, .init(offset: 2, isLast: true, bytes: [3]))),
       .repair(.chunkRequest(number: 1, offset: 2)),
       .probe(Probe(sentAt: 1)),
@@ -147,11 +146,15 @@ import Wire
     statusReport.slowestLag = 9
     statusReport.zone = "eu-central-1a"
     (statusReport.gaps, statusReport.restorableTime) = ([.plainHTTP, .backupDamaged], 7)
+    statusReport.release.runTime = 90
+    statusReport.release.noteOld(.connector)
     return statusReport
   }
 
-  @Test func `an older binary's status report does not claim to have no gaps`() throws {
-    #expect(try NodeStatusReport(decoding: Self.statusReport.encoded.dropLast(12)).gaps == nil)
+  @Test func `the status report of release 0.6 has no run time`() throws {
+    var expected = Self.statusReport
+    expected.release = ReleaseRecord()
+    #expect(try NodeStatusReport(decoding: Self.statusReport.encoded.dropLast(12)) == expected)
   }
 
   @Test func `fields that newer binaries add to a status report are ignored`() throws {

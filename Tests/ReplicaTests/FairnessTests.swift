@@ -18,7 +18,7 @@ private final class SingleNode {
   /// The number in the last request id.
   var number: UInt64 = 0
 
-  init(_ settings: ReplicaSettings, genesis: [Request] = Venue.definitions) throws {
+  init(_ settings: ReplicaSettings, genesis: [Request] = Venue.bareGenesis) throws {
     coordinator = try Coordinator(
       identity: HandshakeTests.members[0], voters: [NodeID(1)], genesis: genesis,
       genesisHash: Venue.genesisHash, settings: settings, restored: RestoredReplica(),

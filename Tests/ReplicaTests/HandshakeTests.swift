@@ -15,7 +15,7 @@ import Wire
   static func coordinator(
     _ id: UInt64 = 1, voters: [UInt64] = [1, 2, 3], restored: RestoredReplica = RestoredReplica(),
     rows: MemoryStore = MemoryStore(), mayBootstrap: Bool = true,
-    genesis: [Request] = Venue.definitions
+    genesis: [Request] = Venue.bareGenesis
   ) throws -> Coordinator {
     var settings = ReplicaSettings()
     settings.mayBootstrap = mayBootstrap

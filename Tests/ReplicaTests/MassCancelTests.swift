@@ -13,12 +13,6 @@ import Wire
 @Suite struct MassCancelTests {
   private static let customer = Venue.accounts[0]
 
-  private static func world(_ seed: UInt64) throws -> World {
-    var swarm = Swarm.calm
-    swarm.genesisBehaviour = Behaviour.repeatedCancels
-    return try World.serving(seed, swarm)
-  }
-
   private static func order(_ world: World, at node: SimNode) throws -> Int {
     let order = PlaceOrder(
       account: customer.account, symbol: Venue.symbol, side: .buy, type: .limit, timeInForce: .gtc,
@@ -51,7 +45,7 @@ import Wire
   }
 
   @Test func `an expired attempt gets the first reply only while nothing is open`() throws {
-    let world = try Self.world(9)
+    let world = try World.serving(9)
     let (node, deadline) = (world.nodes[0], SimNode.wallStart + world.time + 2_000_000)
     _ = try Self.reply(to: Self.order(world, at: node), world)
     let first = try Self.reply(to: Self.attempt(world, deadline: deadline, at: node), world)
@@ -67,7 +61,7 @@ import Wire
   func `an attempt cancels the open orders, or gets the reply of the first one that did`(
     seed: UInt64
   ) throws {
-    let world = try Self.world(seed)
+    let world = try World.serving(seed)
     let deadline = SimNode.wallStart + world.time + 60_000_000
     var (open, first, repeats): (Int, Reply?, Int) = (0, nil, 0)
     for step in 0..<30 {

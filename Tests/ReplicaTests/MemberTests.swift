@@ -151,7 +151,7 @@ import Testing
     world.run(100_000)
     world.start(follower)
     #expect(world.run(upTo: 5_000_000) { follower.boot?.coordinator.leader == leader.id })
-    #expect(try #require(follower.boot).coordinator.acceptsAdminRequests(leader.id))
+    #expect(try #require(follower.boot).coordinator.knows(leader.id))
   }
 
   @Test func `an invalid membership request gets a one-sentence error and changes nothing`() throws

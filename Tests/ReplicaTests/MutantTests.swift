@@ -277,17 +277,16 @@ extension MutantTests {
   /// Raises the behaviour version before and after the last member is upgraded to support it.
   static func behaviours(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     var settings = Swarm.calm
-    settings.nodes = 5
+    (settings.nodes, settings.oldBinaries) = (5, [4])
     let world = World.directed(seed, settings, bug)
-    (world.nodes[4].newestBehaviour, world.nodes[4].firstNewestBehaviour) = (1, 1)
     world.startAll()
     try #require(world.run(upTo: 20_000_000) { world.isServing })
-    let early = BehaviourTests.raise(to: 2, at: world.nodes[0], world)
+    let early = BehaviourTests.raise(to: Behaviour.newest, at: world.nodes[0], world)
     world.crash(world.nodes[4])
     world.nodes[4].newestBehaviour = Behaviour.newest
     world.start(world.nodes[4])
     _ = world.run(upTo: 5_000_000) { world.isServing }
-    let late = BehaviourTests.raise(to: 2, at: world.nodes[0], world)
+    let late = BehaviourTests.raise(to: Behaviour.newest, at: world.nodes[0], world)
     world.run(1_000_000)
     var violations: [String] = []
     if case .refused? = early {
@@ -297,7 +296,9 @@ extension MutantTests {
     if !BehaviourTests.isDone(late) {
       violations.append("a version that all members support was not activated")
     }
-    if Set(BehaviourTests.behaviours(world)) != [2] { violations.append("the versions differ") }
+    if Set(BehaviourTests.behaviours(world)) != [Behaviour.newest] {
+      violations.append("the versions differ")
+    }
     return Verdict(world, violations)
   }
 

@@ -108,15 +108,7 @@ import Wire
     var effects = Effects()
     Self.run(&node, seconds: 1, &now, &effects)
     if isRefusal {
-      // Use a real peer's rejection message. The next test covers the wording of older versions.
-      var other = try HandshakeTests.coordinator(1)
-      for id in [2, 3] as [UInt64] { _ = other.greet(HandshakeTests.handshake(id), now, &effects) }
-      guard case .refuse(let reason) = other.greet(node.handshake, now, &effects) else {
-        Issue.record("it is let in")
-        return
-      }
-      effects.removeAll()
-      node.refused(by: NodeID(1), "it rejected this node: \(reason)", now, &effects)
+      node.noteExchange(of: Self.member(1), now, &effects)
     } else {
       #expect(node.greet(Self.member(1), now, &effects) != .accept)
     }
@@ -134,25 +126,6 @@ import Wire
     var alone = try HandshakeTests.coordinator(3, voters: [3], restored: Self.restored(boots: kept))
     Self.run(&alone, seconds: 2, &now, &effects)
     #expect(alone.mayServe == true)
-  }
-
-  @Test func `a rejection from release e1fb382 is recognised`() throws {
-    var node = try HandshakeTests.coordinator(3, restored: Self.restored())
-    var now = HandshakeTests.now
-    var effects = Effects()
-    let name = node.status(now).clusterID.dropLast(17)
-    func refusal(_ exchange: String) -> String {
-      "it rejected this node: node 3 belongs to cluster \(name)-000000000000001e, node 2 to cluster \(name)\(exchange):"
-        + " one was begun anew from the other; a node changes over with an empty data directory and a new id"
-    }
-    // A cluster with a newer lineage is ignored.
-    node.refused(by: NodeID(2), refusal("-00000000000000ff"), now, &effects)
-    node.refused(by: NodeID(2), "it rejected this node: this node is node 2", now, &effects)
-    Self.run(&node, seconds: 1, &now, &effects)
-    #expect(!HandshakeTests.faults(node).contains("belongs"))
-    node.refused(by: NodeID(2), refusal(""), now, &effects)
-    Self.run(&node, seconds: 1, &now, &effects)
-    #expect(HandshakeTests.faults(node).contains("node 2 still belongs"))
   }
 
   @Test func `a restored cluster that has served yields while a majority of the original responds`()

@@ -77,7 +77,6 @@ import Wire
     let repair = try #require(try stores[0].repair(file.name))
     while case let step = try repair.step(), step != .finish {
       guard case .fetch(let request) = step else { continue }
-      if repair.rowsFetched == 0 { #expect(repair.rowBytesMax > values[1].count) }
       try repair.supply(try transfer(stores[1].page(of: request)).page)
     }
     try repair.finish()
@@ -126,15 +125,11 @@ import Wire
     #expect(throws: WireError.self) { try incoming.add(chunk) }
   }
 
-  @Test func `only a large request has a kind that older releases ignore`() {
-    let kinds = [false, true].map { isLarge in
-      var writer = ByteWriter()
-      RepairMessage.request(
-        number: 1, RowRequest(from: [1], upTo: [2]), atLeast: 0, isLarge: isLarge
-      )
-      .encode(into: &writer)
-      return writer.bytes[0]
-    }
-    #expect(kinds == [1, 4])
+  @Test func `the second kind of request, which release 0.6 sends, is accepted`() throws {
+    let request = RepairMessage.request(number: 1, RowRequest(from: [1], upTo: [2]), atLeast: 0)
+    var writer = ByteWriter()
+    request.encode(into: &writer)
+    var reader = ByteReader([4] + writer.bytes.dropFirst())
+    #expect(try RepairMessage(decoding: &reader) == request)
   }
 }

@@ -115,15 +115,6 @@ enum Slowness: CaseIterable {
     #expect(world.serve(seconds: 5) { world.leader !== leader && world.unready == [leader.id] })
   }
 
-  @Test func `an older binary gets no probes, and nobody is stale under it`() throws {
-    let world = try World.warm(5) {
-      ($0.genesisBehaviour, $0.oldBinaries, $0.preference.priorities) = (18, [0: 18], [200])
-    }
-    #expect(world.serve(seconds: 10) { world.leader === world.nodes[0] && world.unready.isEmpty })
-    #expect(!world.serve(seconds: 20) { !world.unready.isEmpty })
-    #expect(try world.status(world.nodes[1]).peers.map { $0.roundTrip != nil } == [false, true])
-  }
-
   @Test(arguments: [Int64.min, -1, 0, .max])
   func `a response with an impossible time or index does no harm`(time: Int64) throws {
     let world = try World.warm(6)

@@ -30,13 +30,9 @@ import Wire
     #expect(admitted[90...].allSatisfy { steady.contains($0) }, "\(admitted)")
   }
 
-  @Test(arguments: [(7, 5_300), (8, 106_000)] as [(UInt32, Int)])
-  func `the default table sustains a rate that depends on the behaviour version`(
-    behaviour: UInt32, rate: Int
-  ) {
-    let settings = ReplicaSettings()
-    var throttle = WriteThrottle(settings, behaviour: Behaviour.first)
-    throttle.resize(to: settings.outcomeCapacity(at: behaviour))
+  @Test func `the default table sustains 106,000 writes per second`() {
+    let rate = 106_000
+    var throttle = WriteThrottle(ReplicaSettings())
     let second = WriteThrottle.Usage(count: rate, replyBytes: rate * 150)
     var table = WriteThrottle.Usage()
     // The oldest second has just expired.

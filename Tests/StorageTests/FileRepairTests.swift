@@ -281,17 +281,12 @@ import Wire
   }
 
   @Test(arguments: [false, true])
-  func `the size of lost events is known unless their index is damaged`(isIndex: Bool) throws {
+  func `lost events are repaired, also if their index is damaged`(isIndex: Bool) throws {
     let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 30) }
     for node in nodes { try node.advance(to: 100, commitEvery: 100) }
     let file = try #require(nodes[0].store.segments.entries.first { $0.series == .events }).file
     try flip(file.contents, at: isIndex ? file.root[0].listedBlock.handle.offset : 10)
     nodes[0].scrub()
-    do {
-      let repair = try #require(try nodes[0].store.repair(file.contents.name))
-      while try repair.step() == .goOn {}
-      #expect(isIndex ? repair.rowBytesMax == .max : repair.rowBytesMax < 20_000)
-    }
     try nodes[0].repair(from: [nodes[1]])
     try nodes[0].expectIntact()
   }

@@ -1,6 +1,7 @@
 // StoredGenesisTests: a data directory keeps its bootstrap record across any crash, and can switch to
 // another cluster only while it is empty.
 
+import Disk
 import DiskSupport
 import Raft
 import TestSupport
@@ -81,7 +82,9 @@ import Testing
 
   @Test func `switching clusters stores the new genesis if it is known`() throws {
     let disk = FaultDisk()
-    try open(disk, genesis: nil).join(genesisHash: Self.other, genesis: Self.genesis)
+    // Releases up to 0.6 could store the genesis after the hash.
+    let directory = try open(disk, genesis: nil)
+    try disk.replace(directory.path + "/joins", with: Self.other + Self.genesis)
     #expect(
       try storedGenesis(disk.after(.process))
         == StoredGenesis(genesisHash: Self.other, genesis: Self.genesis))

@@ -31,8 +31,6 @@ struct Checklist {
   }
 
   static let minute: Int64 = 60_000_000
-  /// Nodes report every second.
-  private static let reportAgeMax: Int64 = 5_000_000
   private static let restoreTestDays: Int64 = 90
 
   private(set) var items: [Item] = []
@@ -40,14 +38,16 @@ struct Checklist {
 
   init(_ status: NodeStatus, _ model: ReadModel, mailFailure: String?, at time: Int64) throws {
     self.time = time
-    let reports = status.statusReport.filter { status.time - $0.value.time < Self.reportAgeMax }
-      .mapValues(\.statusReport)
+    let reports = status.statusReport.filter {
+      status.time - $0.value.time < NodeStatus.reportAgeMax
+    }
+    .mapValues(\.statusReport)
     if let nodes = Self.name(
-      status.replica.members.map(\.member.id).filter { reports[$0]?.gaps == nil })
+      status.replica.members.map(\.member.id).filter { reports[$0] == nil })
     {
       add(
         .danger, .nodes, "The settings of \(nodes) could not be checked.",
-        "Start or upgrade each node. See `exctl status`.")
+        "Start each node. See `exctl status`.")
     }
     if status.replica.members.count(where: { $0.standing == .voter }) < 3 {
       add(
@@ -57,7 +57,7 @@ struct Checklist {
     }
     let screens = model.catalog.networks.contains(where: \.isScreened)
     for gap in NodeStatusReport.Gap.allCases where gap != .noScreening || screens {
-      if let nodes = Self.name(reports.keys.filter { reports[$0]?.gaps?.contains(gap) == true }) {
+      if let nodes = Self.name(reports.keys.filter { reports[$0]?.gaps.contains(gap) == true }) {
         add(gap, on: nodes)
       }
     }

@@ -51,6 +51,9 @@ public struct NodeProblems: Sendable {
 
 /// The state of one node. Served at `GET /admin/v1/status`.
 public struct NodeStatus: Sendable {
+  /// The age from which a status report shows that its node is absent, in microseconds.
+  public static let reportAgeMax: Int64 = 5_000_000
+
   public var replica: ReplicaStatus
   /// The cluster id from this node's genesis. Used only if the replica reports none.
   public var clusterID = ""
@@ -98,6 +101,8 @@ public struct NodeStatus: Sendable {
   public var settings: [NodeSetting] = []
   /// Returns the node's latest log lines, oldest first.
   public var lines: @Sendable () -> [String] = { [] }
+  /// Records an authenticated request of a backup or connector.
+  public var noteTool: @Sendable (CallingTool) -> Void = { _ in }
   /// Set only in demo mode.
   public var demo: Demo?
 
@@ -114,6 +119,8 @@ public struct NodeStatus: Sendable {
       w.field("ready", ready)
       w.field("reason", reason)
       problems.write(to: &w)
+      w.key("raise")
+      if let raise = PendingRaise(self) { raise.write(to: &w) } else { w.null() }
       w.key("conflicts")
       w.array { w in for line in replica.faultKinds.conflicts { w.string(line) } }
       w.field("clusterTime", clusterTime)

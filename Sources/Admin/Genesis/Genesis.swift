@@ -184,7 +184,7 @@ public enum Genesis {
     }
     if let discount { commands.append(.setDiscount(discount)) }
     commands += offers
-    // A new cluster starts at the newest behaviour version. An operator raises the version of an upgraded cluster.
+    // The leader lowers this to the newest version that all members support.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
     contents.likelyMistake =

@@ -1,8 +1,7 @@
 // GenesisText: the canonical text of a genesis. Its SHA-256 identifies a new cluster.
 //
 // The layout matches the default genesis, whose hash therefore stays the same. The text is itself a
-// valid genesis, so an older version, which hashes the file's bytes, bootstraps the same cluster
-// from it.
+// valid genesis.
 // Invariant: the canonical text of a genesis never changes.
 // Not here: validation (Genesis).
 

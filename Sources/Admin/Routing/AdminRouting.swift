@@ -106,13 +106,16 @@ extension AdminContext {
   /// Returns the action of the route that matches the request.
   func route() throws(AdminRequestError) -> AdminAction {
     guard request.path.hasPrefix(AdminAPI.prefix) else { throw pathNotFound }
-    let path = request.path.dropFirst(AdminAPI.prefix.count)
+    var path = request.path.dropFirst(AdminAPI.prefix.count)
+    // The exctl of release 0.6 must work until the version is raised, and has its own name for this route.
+    if path == "level", request.browser?.program == "exctl" { path = "behaviour" }
     switch AdminRoute.privileged.match(request.method, path) {
     case .notFound: throw pathNotFound
     case .wrongMethod(let allowed): throw .wrongMethod(allowed: allowed.joined(separator: ", "))
     case .found(let route, let arguments):
       guard case .privileged(let privileges, let handler) = route.access else { throw pathNotFound }
       try require(anyOf: privileges)
+      try admitTool(route: route.path)
       return try fenced(handler(self, arguments.map { Self.unescaped($0[...]) }))
     }
   }

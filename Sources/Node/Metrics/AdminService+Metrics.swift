@@ -114,6 +114,7 @@ extension AdminService {
     _ status: ReplicaStatus
   ) -> [(name: String, help: String, value: String)] {
     [
+      ("behaviour_version", "Active behaviour version.", "\(status.behaviour)"),
       ("term", "Raft term.", "\(status.term)"),
       ("last_index", "Last log index.", "\(status.lastIndex)"),
       ("durable_index", "Last durable log index.", "\(status.durableIndex)"),
@@ -165,6 +166,11 @@ extension AdminService {
       (
         "time_ahead_seconds", "How far cluster time is ahead of the nodes' clocks.",
         seconds(status.clock.ahead)
+      ),
+      (
+        "raise_pending_seconds",
+        "How long the node has run a release whose behaviour version is not yet active, or 0.",
+        "\(status.behaviour < Drills.newestBehaviour() ? release.record.runTime : 0)"
       ),
       ("start_time_seconds", "Unix time at which the process started.", seconds(facts.startTime)),
       (

@@ -35,6 +35,7 @@ final class AdminService: HTTPService {
   let proxies: Mutex<TrustedProxies>
   private let secrets: SecretBox
   private let state: StateStore
+  let release: ReleaseClock
   let shared: NodeShared
   let queues: NodeQueues
   private let runner: ActionRunner
@@ -47,14 +48,14 @@ final class AdminService: HTTPService {
   private let demo = Drills.demo()
 
   init(
-    api: AdminAPI, secrets: SecretBox, state: StateStore, shared: NodeShared, queues: NodeQueues,
+    api: AdminAPI, secrets: SecretBox, files: NodeFiles, shared: NodeShared, queues: NodeQueues,
     facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
   ) {
     self.api = Mutex(api)
     explicitSettings = Mutex(facts.settings.explicitSettings)
     proxies = Mutex(facts.settings.trustedProxies)
     self.secrets = secrets
-    self.state = state
+    (state, release) = (files.state, files.release)
     self.shared = shared
     self.queues = queues
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
@@ -152,6 +153,8 @@ final class AdminService: HTTPService {
     status.lines = { LogLine.recent }
     (status.statusReport, status.metricsSamples) = shared.watch.present
     status.time = SystemClock.wall()
+    status.noteTool = release.note
+    if let warning = PendingRaise(status)?.warning { status.problems.warnings.append(warning) }
     return status
   }
 

@@ -16,8 +16,6 @@ final class ClusterStatistics: Sendable {
   /// Seconds between samples.
   static let step = 5
   private static let figuresMax = 180
-  /// Reports older than this many microseconds are left out of samples.
-  private static let silence: Int64 = 5_000_000
 
   private struct Memory {
     var statusReport: [NodeID: (statusReport: NodeStatusReport, time: Int64)] = [:]
@@ -47,7 +45,7 @@ final class ClusterStatistics: Sendable {
   func addSample(commands: UInt64) {
     let now = SystemClock.wall()
     memory.withLock { memory in
-      let said = memory.statusReport.values.filter { now - $0.time < Self.silence }.map(
+      let said = memory.statusReport.values.filter { now - $0.time < NodeStatus.reportAgeMax }.map(
         \.statusReport)
       var figures = MetricsSample()
       figures.time = now
@@ -73,7 +71,8 @@ private final class Reading {
 }
 
 extension AdminService {
-  /// Starts sending a status report to the peers every second.
+  /// Starts sending a status report to the peers every second. A leader then also raises the behaviour version if the
+  /// reports allow it.
   func startStatusReports() {
     let loop = loops[0].loop
     loop.execute { [self] in
@@ -105,6 +104,9 @@ extension AdminService {
       refreshStateMetrics()
     }
     reading.turns += 1
+    if statusReport.isLeader, let raise = PendingRaise(status), raise.isDue {
+      queues.core.post(.raiseBehaviour(to: raise.version))
+    }
     let message = PeerMessage(wall: SystemClock.wall(), .statusReport(statusReport))
     peers.send(status.connected.map { Outgoing(to: $0, message: message) })
   }
@@ -148,6 +150,7 @@ extension AdminService {
     statusReport.secrets = secretNames
     statusReport.gaps = Set(NodeStatusReport.Gap.allCases.filter(has))
     statusReport.restorableTime = shared.unarchived.point?.time ?? 0
+    statusReport.release = release.record
     guard statusReport.isLeader else { return statusReport }
     statusReport.commitTime = reading.commitTime
     // A peer's match index is 0 until it first responds to this leader, whatever its log holds.

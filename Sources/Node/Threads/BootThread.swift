@@ -1,4 +1,5 @@
-// Persists the boot history of this node's data directory and the boots reported by peers.
+// Persists the boot history of this node's data directory and the boots reported by peers. Also saves
+// the ReleaseClock.
 //
 // Invariant: a peer is admitted only after its boot is durable, and the node's own age is announced
 // only after it is durable.
@@ -21,11 +22,13 @@ final class BootThread: Sendable {
   private static let interval: Int64 = 60_000_000
 
   private let file: BootFile
+  private let release: ReleaseClock
   private let queues: NodeQueues
   private let shared: NodeShared
 
-  init(file: BootFile, queues: NodeQueues, shared: NodeShared) {
+  init(file: BootFile, release: ReleaseClock, queues: NodeQueues, shared: NodeShared) {
     self.file = file
+    self.release = release
     self.queues = queues
     self.shared = shared
   }
@@ -34,6 +37,7 @@ final class BootThread: Sendable {
   func run() {
     var batch: [BootEvent] = []
     var next = SystemClock.monotonic() + Self.interval
+    saveRunTime()
     while true {
       queues.boots.take(into: &batch, until: next)
       do {
@@ -41,12 +45,13 @@ final class BootThread: Sendable {
           switch event {
           case .keep(let boots): try file.keep(boots)
           case .then(let completion): completion()
-          case .stop: return
+          case .stop: return saveRunTime()
           }
         }
         if SystemClock.monotonic() >= next {
           next += Self.interval
           queues.core.post(.older(try file.grow()))
+          saveRunTime()
         }
       } catch {
         Fatal.disk(shared.log, "\(error)")
@@ -54,4 +59,6 @@ final class BootThread: Sendable {
       batch.removeAll(keepingCapacity: true)
     }
   }
+
+  private func saveRunTime() { release.save(at: shared.catalog.withLock { $0.behaviour }) }
 }

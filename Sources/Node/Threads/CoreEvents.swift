@@ -68,8 +68,8 @@ enum CoreEvent: Sendable {
   indirect case read(Query)
   indirect case message(PeerMessage, from: NodeID, connection: UInt64)
   indirect case greet(Arrival)
-  /// An outbound handshake failed or was rejected.
-  case refused(by: NodeID, reason: String, HandshakeMessage?)
+  /// The sender of this handshake has rejected this node.
+  indirect case refused(HandshakeMessage)
   case lost(NodeID, connection: UInt64)
   /// The log writes up to this one are durable, so the messages that waited for them can be sent.
   case persisted(UInt64, messages: [Outgoing])
@@ -82,6 +82,8 @@ enum CoreEvent: Sendable {
   indirect case snapshot(SnapshotResult)
   /// The state store is damaged, and a peer's must replace it.
   case replaceStore
+  /// The automatic raise of the behaviour version is due.
+  case raiseBehaviour(to: UInt32)
   /// Disk space became low or recovered.
   case space(isLow: Bool)
   /// The data directory's new age is durable.

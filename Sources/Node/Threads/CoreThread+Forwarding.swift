@@ -1,7 +1,6 @@
 // Forwards admin requests to the leader or the node that they name, and returns their outcomes.
 //
-// Invariant: a request is sent once, and only to a node that supports forwarding. A timeout means
-// that the outcome is unknown.
+// Invariant: a request is sent once. A timeout means that the outcome is unknown.
 // Not here: executing requests (CoreThread+Control).
 
 import Admin
@@ -46,14 +45,13 @@ struct ForwardedRequests {
 }
 
 extension CoreThread {
-  /// Forwards a request. Returns `false` if the target is this node, unknown, or does not support
-  /// forwarding.
+  /// Forwards a request. Returns `false` if the target is this node or unknown.
   func forward(_ request: ClusterRequest, _ ticket: UInt64, _ now: Moment) -> Bool {
     let target: NodeID? =
       if case .drain(let node, _) = request { node == own ? nil : node } else {
         coordinator.role == .leader ? nil : coordinator.leader
       }
-    guard let target, coordinator.acceptsAdminRequests(target) else { return false }
+    guard let target, coordinator.knows(target) else { return false }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: forwardedRequests.boot, ticket: ticket, content: request)
     peers.send([

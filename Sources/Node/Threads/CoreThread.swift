@@ -12,6 +12,7 @@ import Market
 import NIOCore
 import Raft
 import Replica
+import Schema
 import Storage
 import Support
 import Wire
@@ -219,9 +220,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       default: coordinator.receive(message, from: node, now, &effects)
       }
     case .greet(let arrival): greet(arrival, now)
-    case .refused(_, _, let handshake?): coordinator.noteExchange(of: handshake, now, &effects)
-    case .refused(let peer, let reason, nil):
-      coordinator.refused(by: peer, reason, now, &effects)
+    case .refused(let handshake): coordinator.noteExchange(of: handshake, now, &effects)
     case .lost(let node, let connection):
       guard inbound[node] == connection else { return }
       inbound[node] = nil
@@ -238,6 +237,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       showHandshake()
     case .control(let request, let ticket): control(request, ticket, now)
     case .snapshot(let result): note(result, now)
+    case .raiseBehaviour(let version): coordinator.raiseBehaviour(to: version, now)
     case .replaceStore: coordinator.replaceStore()
     case .compacted(let base): coordinator.logCompacted(to: base)
     case .drain: coordinator.drain()
@@ -437,7 +437,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       lastContacts = contacts
       peers.setContacts(contacts)
     }
-    shared.status.withLock { $0 = status }
+    let former = shared.status.withLock { exchange(&$0, with: status).behaviour }
+    if former != 0, former != status.behaviour, status.behaviour >= Behaviour.minimum {
+      shared.log.notice("the behaviour version is now \(status.behaviour)")
+    }
     showHandshake()
   }
 

@@ -114,9 +114,8 @@ struct HistoryRepairer {
     let sources = sources
     guard !sources.isEmpty else { return wait(Self.idleInterval) }
     request = (request.number + 1, true)
-    let isLarge = job.repair.rowBytesMax > RepairMessage.smallRowBytesMax
     send(
-      .request(number: request.number, rows, atLeast: job.atLeast, isLarge: isLarge),
+      .request(number: request.number, rows, atLeast: job.atLeast),
       to: sources[refusals % sources.count])
     waitForResponse()
   }
@@ -126,7 +125,7 @@ struct HistoryRepairer {
 
   mutating func receive(_ message: RepairMessage, from peer: NodeID) {
     switch message {
-    case .request(let number, let rows, let atLeast, _):
+    case .request(let number, let rows, let atLeast):
       let response = read(rows, atLeast: atLeast).map {
         outgoing.start($0.page, index: $0.index, number: number, for: peer, SystemClock.monotonic())
       }

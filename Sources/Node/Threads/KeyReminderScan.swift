@@ -18,8 +18,7 @@ enum KeyReminderScan {
     let end = Response(body: [])
     return .readState(
       then: { model in
-        guard model.catalog.behaviour >= Behaviour.keyReminders,
-          shared.status.withLock({ $0.role == .leader })
+        guard shared.status.withLock({ $0.role == .leader })
         else { return .respond(end) }
         let time = shared.clusterTime
         var last = start

@@ -3,10 +3,10 @@
 //
 // Invariants:
 //   * The leader accepts a version only if every other member's latest handshake says that it
-//     supports that version.
+//     supports that version. The minimum version is exempt, because a peer without it is rejected.
 //   * A leader never accepts a forwarded request that it rejected earlier in its term, because the
 //     follower may already have reported the rejection to its client.
-//   * A cluster is bootstrapped at a version that all members support.
+//   * A cluster is bootstrapped at a version that all members support, and never below the minimum.
 //   * A node can join only if it supports the active version and any version that is being
 //     proposed.
 // Not here: when the gate is consulted (Coordinator+Behaviour), and the effects of a version and
@@ -35,6 +35,9 @@ struct BehaviourGate {
   let node: NodeID
   /// The behaviour versions that this binary supports.
   let versions: ClosedRange<UInt16>
+  /// The lowest version at which this binary serves.
+  let minimum: UInt32
+  var automatic = AutomaticRaise()
   var injector = BugInjector<ReplicaBug>()
   /// Upgrade requests from this node's clients. Some may have completed already.
   private var own: [Raise] = []
@@ -43,8 +46,10 @@ struct BehaviourGate {
   /// Requests that this node accepted during its current term as leader.
   private var agreed: [Raise] = []
 
-  init(node: NodeID, newest: UInt32) {
-    self.node = node
+  init(node: NodeID, minimum: UInt32, newest: UInt32) {
+    (self.node, self.minimum) = (node, minimum)
+    // The range starts at the first version, because release 0.6 sends probes and admin requests only to peers whose
+    // range contains the versions that introduced them.
     versions = UInt16(Behaviour.first)...UInt16(clamping: newest)
   }
 
@@ -54,6 +59,7 @@ struct BehaviourGate {
   mutating func leadershipChanged() {
     refused.removeAll()
     agreed.removeAll()
+    automatic.rejection = nil
   }
 
   // MARK: Raising the version
@@ -68,7 +74,7 @@ struct BehaviourGate {
   func rejectionReason(
     to version: UInt32, inForce: UInt32, members: [Member], peers: Peers
   ) -> String? {
-    guard version > inForce else { return nil }
+    guard version > max(inForce, minimum) else { return nil }
     guard version <= versions.upperBound else {
       return
         "behaviour version \(version) is refused: node \(node), the leader, supports"
@@ -132,18 +138,19 @@ struct BehaviourGate {
 
   /// Returns the newest version that all members of a new cluster support. A member that has sent
   /// this node no handshake, perhaps because another node activated it, is assumed to support only
-  /// the first version. The operator can raise the version later.
+  /// the minimum.
   func newestForAll(_ members: [Member], peers: Peers) -> UInt32 {
     var newest = UInt32(versions.upperBound)
     for member in members where member.id != node {
       let handshake = peers.handshake(of: member)
-      newest = min(newest, handshake.map { UInt32($0.versions.upperBound) } ?? Behaviour.first)
+      newest = min(newest, handshake.map { UInt32($0.versions.upperBound) } ?? minimum)
     }
     return newest
   }
 
-  /// Returns the active version, or a higher one that this leader has accepted but not yet applied.
+  /// Returns the version that a new member must support: the active one, the minimum, or one that this leader has
+  /// accepted but not yet applied.
   func pendingVersion(inForce: UInt32, isInFlight: (RequestID) -> Bool) -> UInt32 {
-    agreed.filter { isInFlight($0.request) }.map(\.version).reduce(inForce, max)
+    agreed.filter { isInFlight($0.request) }.map(\.version).reduce(max(inForce, minimum), max)
   }
 }

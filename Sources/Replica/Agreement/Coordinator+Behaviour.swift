@@ -3,7 +3,8 @@
 //
 // Invariant: a leader decides only after applying all entries from earlier terms, so it never
 // rejects a request that is already in the log.
-// Not here: the rules (BehaviourGate), and accepting peer connections (Coordinator+Handshake).
+// Not here: the rules (BehaviourGate), raises without an operator (Coordinator+AutomaticRaise), and accepting
+// peer connections (Coordinator+Handshake).
 
 import Raft
 import Schema
@@ -48,9 +49,12 @@ extension Coordinator {
   /// Handles the leader's rejection of a write that this node forwarded. A rejection from an
   /// earlier leader is ignored, because the current one may have logged the write.
   mutating func take(
-    _ refusal: PeerMessage.Refusal, from peer: NodeID, _ effects: inout Effects
+    _ refusal: PeerMessage.Refusal, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
     guard consensus.leader == peer, consensus.term == refusal.term else { return }
+    if refusal.request == gate.automatic.request {
+      automaticRaiseRejected(refusal, by: peer, now, &effects)
+    }
     complete(refusal.request, .refused(refusal.reason), &effects)
   }
 
@@ -67,8 +71,7 @@ extension Coordinator {
     let version = gate.pendingVersion(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
     guard let handshake = peers.unknown.first(where: { $0.node == id }) else {
       let isMember = consensus.configuration?.member(id) != nil
-      return isMember || version <= Behaviour.first
-        ? nil : .refused(MembershipError(.notHeardFrom(id)))
+      return isMember ? nil : .refused(MembershipError(.notHeardFrom(id)))
     }
     guard !handshake.applies(version) else { return nil }
     return .refused(

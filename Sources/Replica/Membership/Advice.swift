@@ -5,7 +5,11 @@
 
 import Raft
 
-enum Advice {
+package enum Advice {
+  /// Explains how a cluster of a release before the previous one is upgraded.
+  package static let howToUpgrade =
+    "upgrade all nodes to release 0.6 first, or stop all nodes and start them with this release"
+
   /// Explains how a non-member can join the cluster. Node ids and data directories cannot be
   /// reused.
   static func howToJoin(for node: NodeID, above highest: NodeID) -> String {

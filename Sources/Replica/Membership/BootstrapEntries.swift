@@ -8,11 +8,16 @@ import Schema
 
 /// The encoded genesis, and the terms in which the bootstrap entries were proposed.
 struct BootstrapEntries {
+  /// How long the genesis waits for a member to report the behaviour versions that it supports, in microseconds.
+  static let handshakeWait: Int64 = 3_000_000
+
   /// The 32-byte SHA-256 of the genesis.
   let hash: [UInt8]
   private let commands: [[UInt8]]
   var configurationProposedIn = Term.zero
   var genesisProposedIn = Term.zero
+  /// When this leader began to wait for the members' handshakes, on the monotonic clock.
+  var waitsSince: Int64?
 
   /// Encodes the genesis commands identically on every node, with no deadline and with request ids
   /// derived from the hash.

@@ -92,8 +92,14 @@ extension Coordinator {
     }
     guard machine.marker.genesisHash.isEmpty else { return true }
     guard bootstrap.genesisProposedIn != consensus.term, bootstrap.isComplete else { return false }
+    let members = consensus.configuration?.members ?? []
+    if members.contains(where: { $0.id != identity.id && peers.handshake(of: $0) == nil }) {
+      let since = bootstrap.waitsSince ?? now.monotonic
+      bootstrap.waitsSince = since
+      guard now.monotonic - since >= BootstrapEntries.handshakeWait else { return false }
+    }
     let stamp = nextStamp(now)
-    let newest = gate.newestForAll(consensus.configuration?.members ?? [], peers: peers)
+    let newest = gate.newestForAll(members, peers: peers)
     let payload = EntryPayload.encode(stamp: stamp, requests: bootstrap.commands(upTo: newest))
     if consensus.propose(payload, .command, &output) != nil {
       stamps.last = stamp

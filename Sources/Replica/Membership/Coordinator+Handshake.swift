@@ -33,11 +33,11 @@ extension Coordinator {
       noteExchange(of: handshake, now, &effects)
     }
     if let reason = rejectionReason(to: handshake) {
-      if consensus.configuration?.member(handshake.node) == nil,
-        handshake.genesisHash == bootstrap.hash,
-        handshake.node != identity.id
-      {
-        peers.remember(unknown: handshake)
+      if handshake.genesisHash == bootstrap.hash, handshake.node != identity.id {
+        if consensus.configuration?.member(handshake.node) == nil {
+          peers.remember(unknown: handshake)
+        }
+        if !handshake.applies(gate.minimum) { peers.remember(outdated: handshake) }
       }
       return .refuse(reason)
     }
@@ -97,11 +97,7 @@ extension Coordinator {
         "the data directory of node \(handshake.node) was rolled back and may have lost"
         + " acknowledged entries: \(Advice.afterRollback)"
     }
-    guard handshake.versions.overlaps(gate.versions) else {
-      return
-        "node \(handshake.node) supports behaviour versions \(handshake.versions), but node"
-        + " \(identity.id) supports \(gate.versions): upgrade the older node"
-    }
+    guard handshake.applies(gate.minimum) else { return reasonOutdated(handshake) }
     guard let configuration = consensus.configuration else {
       let isListed = handshake.configuration?.incarnation(of: identity.id) == identity.incarnation
       return isListed || admission.voters.contains(handshake.node)
@@ -129,6 +125,12 @@ extension Coordinator {
         + " \(Advice.howToJoin(for: handshake.node, above: configuration.highestID))"
     }
     return nil
+  }
+
+  /// Explains the rejection of a peer that does not support the minimum behaviour version.
+  func reasonOutdated(_ handshake: HandshakeMessage) -> String {
+    "node \(handshake.node) supports behaviour versions up to \(handshake.versions.upperBound), but node"
+      + " \(identity.id) needs \(gate.minimum): \(Advice.howToUpgrade)"
   }
 
   /// Returns the cluster's name from the genesis, followed by the lineage if the cluster was

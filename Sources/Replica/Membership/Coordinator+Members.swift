@@ -78,10 +78,8 @@ extension Coordinator {
     configurationChanged()
   }
 
-  /// Returns whether the peer accepts forwarded admin requests, according to its handshake.
-  public func acceptsAdminRequests(_ peer: NodeID) -> Bool {
-    peers.handshake(of: peer)?.acceptsAdminRequests ?? false
-  }
+  /// Returns whether this node has accepted a handshake from the peer.
+  public func knows(_ peer: NodeID) -> Bool { peers.handshake(of: peer) != nil }
 
   /// Returns the member to add. Its incarnation comes from its handshake unless one is given.
   private func newcomer(_ id: NodeID, _ address: String, _ incarnation: UInt64) -> Member? {

@@ -103,22 +103,6 @@ extension Coordinator {
     note(other.lineage, of: handshake.node, now, &effects)
   }
 
-  /// Handles a peer's rejection of this node's handshake. Parses the peer's lineage from the
-  /// reason, whose wording is defined in `rejectionReason(to:)`.
-  public mutating func refused(
-    by peer: NodeID, _ reason: String, _ now: Moment, _ effects: inout Effects
-  ) {
-    // The text is not authenticated, so it must not stop a cluster that has served.
-    guard origin.isUnused, outsiders.contains(peer),
-      let name = reason.ranges(of: ", node \(peer) to cluster \(machine.marker.clusterID)").last
-    else { return }
-    let rest = reason[name.upperBound...]
-    if rest.first == ":" { return note(0, of: peer, now, &effects) }
-    if rest.first == "-", let other = UInt64(rest.dropFirst().prefix(16), radix: 16) {
-      note(other, of: peer, now, &effects)
-    }
-  }
-
   private mutating func note(
     _ other: UInt64, of peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {

@@ -4,13 +4,11 @@
 // needs no operator action.
 // Invariants:
 //   * Read replicas never vote, so commits never depend on them.
-//   * No read replica joins until the behaviour version shows that all members support them.
 //   * A read replica that has left is kept for a long time, so that it can resume from the log. It is removed early
 //     only if it is in the way.
 // Not here: their ids (Raft.NodeID), and checking that a peer knows the cluster secret (Node).
 
 import Raft
-import Schema
 
 extension Coordinator {
   /// Adds or removes one read replica, if this node is the leader. Call it about once a second.
@@ -20,9 +18,7 @@ extension Coordinator {
   public mutating func updateReadReplicas(
     _ now: Moment, _ effects: inout Effects, address: (NodeID) -> String
   ) -> String? {
-    guard consensus.role == .leader, mayServe, machine.behaviourVersion >= Behaviour.users else {
-      return nil
-    }
+    guard consensus.role == .leader, mayServe else { return nil }
     guard let change = nextReaderRemoval() ?? nextReaderAddition(address) else { return nil }
     do throws(MembershipError) {
       _ = try consensus.changeMembership(change, &output)

@@ -11,7 +11,7 @@ import Raft
 import Schema
 import Wire
 
-/// A successor's claim. It travels and is stored as the boot of node 0, which older releases ignore.
+/// A successor's claim. It travels and is stored as the boot of node 0.
 enum SuccessorClaim {
   private static let node = NodeID(0)
 

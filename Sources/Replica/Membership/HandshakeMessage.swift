@@ -60,10 +60,6 @@ public struct HandshakeMessage: Hashable, Sendable {
   /// Returns whether the sender supports a behaviour version.
   func applies(_ version: UInt32) -> Bool { versions.contains(UInt16(clamping: version)) }
 
-  /// Whether the sender accepts a forwarded `ClusterRequest`. Release 0.1 does not, and can be
-  /// recognised because it supports no behaviour version above 3.
-  var acceptsAdminRequests: Bool { applies(Behaviour.keptNotes) }
-
   /// Whether the sender may take part in bootstrapping a cluster.
   public var isNew: Bool { !initialMembers.isEmpty }
 

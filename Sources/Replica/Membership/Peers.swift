@@ -14,6 +14,8 @@ struct Peers {
   var hellos: [HandshakeMessage] = []
   /// The handshakes of nodes that tried to connect but are not members.
   private(set) var unknown: [HandshakeMessage] = []
+  /// The handshakes of nodes that were rejected because their release is too old.
+  private(set) var outdated: [HandshakeMessage] = []
   private(set) var connected: [NodeID] = []
 
   func handshake(of node: NodeID) -> HandshakeMessage? { hellos.first { $0.node == node } }
@@ -34,6 +36,7 @@ struct Peers {
   /// Records an accepted handshake. Also drops disconnected peers for which `isKept` is false.
   mutating func remember(_ handshake: HandshakeMessage, keeping isKept: (NodeID) -> Bool) {
     unknown.removeAll { $0.node == handshake.node }
+    outdated.removeAll { $0.node == handshake.node }
     hellos.removeAll {
       $0.node == handshake.node || !isKept($0.node) && !connected.contains($0.node)
     }
@@ -46,6 +49,13 @@ struct Peers {
     unknown.removeAll { $0.node == handshake.node }
     unknown.append(handshake)
     if unknown.count > Self.unknownMax { unknown.removeFirst() }
+  }
+
+  /// Records the handshake of a node that does not support the minimum behaviour version.
+  mutating func remember(outdated handshake: HandshakeMessage) {
+    outdated =
+      outdated.filter { $0.node != handshake.node }.suffix(Self.unknownMax - 1) + [handshake]
+    outdated.sort { $0.node < $1.node }
   }
 
   /// Removes and returns the handshake of a read replica that is waiting to join. The replica

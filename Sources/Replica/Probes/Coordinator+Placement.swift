@@ -97,7 +97,6 @@ extension Coordinator {
     let backoff = measured.lostLeadership
     let stableSince = max(backoff.failedAt, measured.interruptedAt)
     if now - stableSince < backoff.delay(first: LeaderPlacement.firstDelay, now) { return true }
-    guard probes(peer) else { return false }
     // An interruption is recorded only when it ends, and the member's own probes can arrive first.
     guard measured.hasResponded(since: now - PeerProbes.interruption) else { return true }
     let theirs = measured.report(now)?.toMajority ?? .unknown

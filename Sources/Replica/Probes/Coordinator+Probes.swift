@@ -2,12 +2,10 @@
 //
 // Raft notices only a leader that is silent. Probes also find a node that is stale or slow, whatever the cause.
 //
-// Invariant: a node of an earlier release receives no probes. While one leads, no node counts as stale or slow.
 // Not here: the message (Probe), the slow voter (Coordinator+SlowVoter), and moving leadership
 // (Coordinator+Placement).
 
 import Raft
-import Schema
 
 /// The results of this node's probes. Times are in monotonic microseconds.
 struct Probes {
@@ -40,12 +38,6 @@ struct Probes {
 }
 
 extension Coordinator {
-  /// Returns whether this node and `peer` both support probes. Every binary that supports `boundedWork` does.
-  func probes(_ peer: NodeID) -> Bool {
-    settings.newestBehaviour >= Behaviour.boundedWork
-      && (peer == identity.id || peers.handshake(of: peer)?.applies(Behaviour.boundedWork) == true)
-  }
-
   mutating func tickProbes(_ moment: Moment, _ effects: inout Effects) {
     guard let configuration = consensus.configuration else { return }
     let now = moment.monotonic
@@ -53,7 +45,9 @@ extension Coordinator {
     health.probes.startedAt = start
     followLeader(now)
     let isDue = Self.isDue(health.probes.sentAt, Probe.interval, now)
-    if isDue { expectOwnCommit(now) }
+    if isDue, consensus.leader == identity.id {
+      health.probes.staleness.expect(commitIndex, since: now)
+    }
     health.probes.causes.sample(writeAge: health.disk.oldestWriteAge(now), now)
     health.probes.staleness.measure(
       applied: appliedIndex, stored: min(applied.stored, consensus.durableIndex.value),
@@ -92,17 +86,6 @@ extension Coordinator {
     leaderChanged(from: last?.id, to: leader, now)
   }
 
-  /// Sets the index that this node must reach if it is the leader, or if the leader does not support probes.
-  private mutating func expectOwnCommit(_ now: Int64) {
-    guard let leader = consensus.leader else { return }
-    if !probes(leader) {
-      health.probes.staleness.expect(0, since: now)
-      health.probes.slowVoter.node = nil
-    } else if leader == identity.id {
-      health.probes.staleness.expect(commitIndex, since: now)
-    }
-  }
-
   private mutating func measureLinks(_ configuration: Configuration, isWarm: Bool, _ now: Int64) {
     func roundTrip(_ node: NodeID) -> Latency {
       node == identity.id ? .zero : health.probes.peers.roundTrip(to: node, now)
@@ -134,7 +117,7 @@ extension Coordinator {
       let peer = health.probes.peers.all[i].id
       guard
         Self.isDue(health.probes.peers.all[i].probedAt, health.probes.peers.all[i].interval, now),
-        peers.isConnected(peer), probes(peer)
+        peers.isConnected(peer)
       else { continue }
       health.probes.peers.all[i].probedAt = now
       effects.send(.probe(probe(sentAt: now, isResponse: false, now)), to: peer, moment)

@@ -1,7 +1,6 @@
 // RepairMessage: the messages with which a node fetches rows of history to repair a damaged file.
 //
-// Invariant: decoding is bounded and never traps. Release 0.3 ignores these messages. Releases 0.4 and 0.5 ignore
-// chunks, and requests that are marked as large.
+// Invariant: decoding is bounded and never traps.
 // Not here: sending and answering them (Node), rewriting the file (Storage).
 
 import Wire
@@ -9,9 +8,7 @@ import Wire
 /// A request for rows, or the response to one.
 public enum RepairMessage: Equatable, Sendable {
   /// Requests rows from a store that holds at least the log index `atLeast`.
-  ///
-  /// Set `isLarge` if a row may exceed `smallRowBytesMax`. Releases 0.4 and 0.5 would crash while sending that row.
-  case request(number: UInt64, RowRequest, atLeast: UInt64, isLarge: Bool = false)
+  case request(number: UInt64, RowRequest, atLeast: UInt64)
   /// The rows reflect no entry after the log index `index`.
   case page(number: UInt64, RowPage, index: UInt64)
   /// The peer cannot supply the first row now.
@@ -27,15 +24,13 @@ public enum RepairMessage: Equatable, Sendable {
     var bytes: [UInt8]
   }
 
-  /// A row of up to this size fits in one message, together with the earlier rows of its page and their lengths.
-  public static let smallRowBytesMax = PeerCodec.bodyBytesMax - 2 * RowPage.bytesMax
   /// The largest value that a `RowBatch` can hold.
   static let valueBytesMax = Int(Int32.max)
 
   func encode(into writer: inout ByteWriter) {
     switch self {
-    case .request(let number, let request, let atLeast, let isLarge):
-      writer.u8(isLarge ? 4 : 1)
+    case .request(let number, let request, let atLeast):
+      writer.u8(1)
       writer.u64(number)
       writer.blob16(request.from)
       writer.blob16(request.upTo)
@@ -71,6 +66,7 @@ public enum RepairMessage: Equatable, Sendable {
   init(decoding reader: inout ByteReader) throws(WireError) {
     let (kind, number) = (try reader.u8(), try reader.u64())
     switch kind {
+    // Release 0.6 sends kind 4 if it expects a large row.
     case 1, 4:
       let (from, upTo) = (try reader.blob16(), try reader.blob16())
       let (since, until) = (try reader.i64(), try reader.i64())
@@ -79,7 +75,7 @@ public enum RepairMessage: Equatable, Sendable {
       }
       self = .request(
         number: number, RowRequest(from: from, upTo: upTo, times: since...until),
-        atLeast: try reader.u64(), isLarge: kind == 4)
+        atLeast: try reader.u64())
     case 2:
       let index = try reader.u64()
       var page = RowPage(rows: [], isLast: try reader.bool())

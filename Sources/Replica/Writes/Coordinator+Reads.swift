@@ -9,7 +9,7 @@ import Raft
 extension Coordinator {
   /// Requests a linearizable read. All reads from one iteration share a confirmation round.
   public mutating func read(_ ticket: UInt64, _ now: Moment, _ effects: inout Effects) {
-    guard mayServe, reads.add(ticket, now.monotonic) else {
+    guard mayServe, !isBelowMinimum, reads.add(ticket, now.monotonic) else {
       effects.readsFailed.append(ticket)
       return
     }

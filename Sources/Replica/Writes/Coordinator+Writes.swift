@@ -58,7 +58,7 @@ extension Coordinator {
     // If the deadline is older than the outcome retention, an earlier copy may have been executed.
     // Reporting the request as expired would wrongly imply that it was not.
     guard isPending || machine.remembers(deadline: header.deadline) else { return .unknown }
-    guard submission.behaviour <= machine.behaviourVersion else {
+    guard submission.behaviour <= machine.behaviourVersion || isBelowMinimum else {
       let needed = submission.behaviour
       return .refused(
         "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'")
@@ -67,7 +67,7 @@ extension Coordinator {
     // would promise that it was not executed.
     let isRepetition = isPending || queue.isInFlight(id) || machine.exchange.isDeferred(id)
     // The leader validates forwarded writes too (`take`).
-    guard isPending || (acceptsWrites && submission.isValid) else {
+    guard isPending || (isSound && !isBelowMinimum && submission.isValid) else {
       return isRepetition ? .unknown : holdRejection(of: submission, now)
     }
     let write = WriteThrottle.Write(
@@ -95,7 +95,8 @@ extension Coordinator {
   /// Whether the throttle limits the rate of this node's writes.
   public var isPacing: Bool { throttle.admissionRate != nil }
 
-  private var acceptsWrites: Bool {
+  /// Whether neither a fault nor a shutdown keeps this node from accepting writes.
+  var isSound: Bool {
     !health.rejectsWrites && mayServe && machine.agreement.divided == nil
   }
 
@@ -118,7 +119,6 @@ extension Coordinator {
 
   mutating func updateThrottle(_ now: Moment) {
     guard throttle.isDue(now.monotonic) else { return }
-    throttle.resize(to: settings.outcomeCapacity(at: machine.behaviourVersion))
     throttle.update(
       now.monotonic, table: machine.duplicatesUsage, recorded: machine.duplicatesRecorded,
       applied: machine.weightApplied, nodes: consensus.configuration?.members.count ?? 1,

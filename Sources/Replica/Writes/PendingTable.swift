@@ -34,6 +34,9 @@ struct PendingTable: ~Copyable {
     case new, attached, full
   }
 
+  /// The ticket of a write that the node makes itself. It gets no completion.
+  static let noClient = UInt64.max
+
   let limit: Int
   /// The writes that were already executed. They have no items and are never dispatched.
   var retries: RetryTable
@@ -105,7 +108,7 @@ struct PendingTable: ~Copyable {
     count(
       -1 - item.laterTickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
     trim()
-    body(item.ticket)
+    if item.ticket != Self.noClient { body(item.ticket) }
     for ticket in item.laterTickets { body(ticket) }
   }
 

@@ -98,8 +98,8 @@ struct WriteThrottle {
   /// The larger of `storeDebt` and the publisher's debt at the last update.
   private(set) var debt = 0
   /// The capacity of the outcome table, in outcomes and reply bytes.
-  private(set) var slotsMax = 0
-  private(set) var bytesMax = 0
+  let slotsMax: Int
+  let bytesMax: Int
   private let pendingMax: Int
   private let accountPendingMax: Int
   private var nodes = 1
@@ -130,18 +130,12 @@ struct WriteThrottle {
   private var localRate = 0
   private var clusterRate = 0
 
-  init(_ settings: ReplicaSettings, behaviour: UInt32 = Behaviour.newest) {
+  init(_ settings: ReplicaSettings) {
     pendingMax = settings.pendingMax
     accountPendingMax = settings.pendingMax / settings.accountShare
-    resize(to: settings.outcomeCapacity(at: behaviour))
-  }
-
-  /// Sets the capacity of the outcome table, whose default depends on the behaviour version.
-  mutating func resize(to capacity: Usage) {
-    guard (slotsMax, bytesMax) != (capacity.count, capacity.replyBytes) else { return }
-    (slotsMax, bytesMax) = (capacity.count, capacity.replyBytes)
+    slotsMax = settings.duplicatesMax ?? ReplicaSettings.standardDuplicatesMax
+    bytesMax = settings.duplicateBytesMax ?? slotsMax * 350
     tableRate = slotsMax / 2 * Self.unit / Self.lifetime
-    isTablePaced = false
   }
 
   /// The slots per second that this node admits, or `nil` while writes are not paced.

@@ -125,8 +125,8 @@ extension World {
   private func mayRun(_ kind: AvailabilityTrial.Kind, on leader: Boot) -> Bool {
     switch kind {
     case .followerIsMute, .leaderIsSlow:
-      // Older binaries send no probes, and the delay must stand out from the network's own.
-      swarm.oldBinaries.isEmpty && swarm.network.delay.upperBound <= 10_000
+      // The delay must stand out from the network's own.
+      swarm.network.delay.upperBound <= 10_000
         && !leader.coordinator.isExcusedLeader
     case .followerIsDeaf, .handOver:
       // Priorities and the slowness of a recent fault would move leadership too.

@@ -141,6 +141,8 @@ extension World {
     var settings = swarm.replica(node.position)
     settings.mayBootstrap = node.mayBootstrap
     settings.newestBehaviour = node.newestBehaviour
+    // The previous release serves at any version.
+    if node.newestBehaviour < Behaviour.newest { settings.minimumBehaviour = Behaviour.first }
     settings.consensus.injector = injector.raft
     return settings
   }

@@ -92,8 +92,8 @@ package final class World {
       node.machine.wallOffset = position < swarm.nodes ? swarm.wallOffsets[position] : 0
       node.standing = position < swarm.nodes ? .running : .spare
       node.peers = initialMembers
-      if let old = swarm.oldBinaries[position] {
-        (node.newestBehaviour, node.firstNewestBehaviour) = (old, old)
+      if swarm.oldBinaries.contains(position) {
+        (node.newestBehaviour, node.firstNewestBehaviour) = (Behaviour.minimum, Behaviour.minimum)
       }
       nodes.append(node)
     }

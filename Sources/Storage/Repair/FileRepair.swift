@@ -33,8 +33,6 @@ public final class FileRepair {
   private var position: [UInt8]
   /// The key at which the file is readable again, while rows before it are missing.
   private var gapEnd: [UInt8]?
-  /// The uncompressed size of the lost rows, if the file's index has it.
-  private var gapBytes: Int?
   /// The number of rows that peers have supplied.
   public private(set) var rowsFetched = 0
   /// The uncompressed size of the peers' rows that were written.
@@ -53,11 +51,6 @@ public final class FileRepair {
   /// The name of the damaged file.
   public var name: String { file.name }
 
-  /// An upper bound on the size of a requested row. Only rows of events grow with their log entry.
-  public var rowBytesMax: Int {
-    file.kinds == FileSeries.events.kinds ? gapBytes ?? .max : RowPage.bytesMax
-  }
-
   /// Does a few milliseconds of work and returns the caller's next action.
   public func step() throws(StorageError) -> Step {
     // The replacement can be larger than the damaged file, and must leave space for the log.
@@ -69,8 +62,7 @@ public final class FileRepair {
     if let last = rows.last { position = last.key + [0] }
     guard let error else { return rows.isEmpty ? .finish : .goOn }
     guard error.isCorruption else { throw error }
-    let block = nextBlock()
-    (gapEnd, gapBytes) = (block?.end ?? findGapEnd(), block?.bytes)
+    gapEnd = nextBlockEnd() ?? findGapEnd()
     return .goOn
   }
 
@@ -147,11 +139,11 @@ public final class FileRepair {
     return (rows, nil)
   }
 
-  /// Returns the end and the size of the data block at `position`, if the index of a segment file lists it.
-  private func nextBlock() -> (end: [UInt8], bytes: Int)? {
+  /// Returns the end of the data block at `position`, if the index of a segment file lists it.
+  private func nextBlockEnd() -> [UInt8]? {
     guard let cursor = try? file.cursor(from: position) as? SegmentCursor else { return nil }
     defer { withExtendedLifetime(cursor) {} }
-    return cursor.unreadBlock.map { (Array($0.last) + [0], $0.handle.plain) }
+    return cursor.unreadBlock.map { Array($0.last) + [0] }
   }
 
   /// Returns the end of the gap that starts at `position`, by a binary search over keys.

@@ -137,10 +137,11 @@ struct SettingsCommand: ParsableCommand {
       abstract:
         "Show or raise the behaviour version. It cannot be lowered.",
       discussion: """
-        First checks that every node in --admin-urls supports the version. The leader also \
-        rejects the change if a member has not reported support for it. The new version takes \
-        effect on all replicas at the same log index.
-        """, aliases: ["level"])
+        The cluster raises the version by itself, 24 hours after the last voter was upgraded. This \
+        command raises it sooner. That ends the rollback, and stops backups and connectors of earlier \
+        releases. It first checks that every node in --admin-urls supports the version. The leader \
+        also rejects the change if a member has not reported support for it.
+        """)
     @Argument(help: "The new version. Omit it to show the current one.") var version: UInt32?
     @Flag(help: "Skip the check of the nodes in --admin-urls.") var force = false
     @OptionGroup var cluster: ClusterOptions
@@ -152,7 +153,7 @@ struct SettingsCommand: ParsableCommand {
         }
       }
       if !force { try check(version) }
-      try cluster.show(.post("level") { $0.field("level", version) })
+      try cluster.show(.post("behaviour") { $0.field("level", version) })
     }
 
     private func check(_ version: UInt32) throws {

@@ -169,7 +169,7 @@ struct AdminClient {
     var request = HTTPClientRequest(call.method, url, target: call.path, seconds: seconds)
     request.connectSeconds = connecting
     request.caFile = caFile
-    request.headers = [("User-Agent", "exctl")]
+    request.headers = [("User-Agent", "exctl/" + ProductVersion.current)]
     if !token.isEmpty { request.headers.append(("Authorization", "Bearer \(token)")) }
     if call.method == "POST" {
       if let code { request.headers.append(("X-Castle-Code", Self.plain(code))) }

@@ -156,7 +156,23 @@ struct StatusPoll {
       return "node \(status.cell("id")) \(state): \(reason)"
     }
     return reasons + warnings + others.map(\.note)
-      + [mismatch, clockNote, auditNote].compactMap { $0 }
+      + [mismatch, raiseNote, clockNote, auditNote].compactMap { $0 }
+  }
+
+  /// When the behaviour version rises and the rollback ends, or what the raise waits for.
+  private var raiseNote: String? {
+    // The leader decides, but a leader of the previous release reports nothing.
+    let views = ([leader?.status].compactMap { $0 } + statuses).compactMap { $0["raise"] }
+    guard let raise = views.first(where: { $0 != .null }) else { return nil }
+    let name = "behaviour version \(raise.cell("level"))"
+    let obstacles = (raise["waitsFor"]?.elements ?? []).compactMap(\.text)
+    guard obstacles.isEmpty else {
+      return "a rollback is still possible: \(name) waits for "
+        + obstacles.joined(separator: ", and for ")
+    }
+    let minutes = (min(raise["secondsLeft"]?.integer ?? 0, Int64(UInt32.max)) + 59) / 60
+    return
+      "the rollback ends in \(minutes / 60) h \(minutes % 60) min, when the cluster raises itself to \(name)"
   }
 
   /// The head of the audit log, for verifying an export.

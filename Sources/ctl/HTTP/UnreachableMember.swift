@@ -42,11 +42,11 @@ struct UnreachableMember {
 
   /// - Parameter level: the active behaviour version.
   func add(to table: inout Table, level: String) {
-    let newest = json["newestLevel"]?.integer ?? 0
+    let newest = json["newestLevel"]?.integer.map { StatusPoll.behaviour(level, "\($0)") }
     table.add(
       "-", json.cell("id"), json["leader"] == .bool(true) ? "leader" : json.cell("standing"), "-",
       "-", "-", json.cell("appliedIndex"), "-", json.cell("ready"), "-", "-", json.cell("zone"),
-      json.cell("version"), newest == 0 ? "-" : StatusPoll.behaviour(level, "\(newest)"), "-")
+      json.cell("version"), newest ?? "-", "-")
   }
 
   /// The line about this member below the table.

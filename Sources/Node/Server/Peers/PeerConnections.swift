@@ -13,6 +13,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 import Raft
+import Replica
 import Support
 import Wire
 
@@ -27,9 +28,8 @@ struct PeerHooks: Sendable {
       _ from: PeerAddress, _ handshake: [UInt8], _ connection: UInt64?,
       _ verdict: @escaping @Sendable (String?) -> Void
     ) -> Void
-  /// Reports a failed outbound handshake. If the peer rejected this node, `handshake` may hold its
-  /// authenticated handshake.
-  var rejected: @Sendable (_ by: NodeID, _ reason: String, _ handshake: [UInt8]?) -> Void
+  /// Reports that a peer has rejected this node, with the peer's authenticated handshake.
+  var rejected: @Sendable (_ by: NodeID, _ handshake: [UInt8]) -> Void
   var receive: @Sendable (_ from: NodeID, _ connection: UInt64, _ payload: [UInt8]) -> Void
   /// The other side closed an accepted connection.
   var lost: @Sendable (_ from: NodeID, _ connection: UInt64) -> Void
@@ -40,7 +40,8 @@ struct PeerContext: Sendable {
   let id: NodeID
   /// The accepted cluster secrets; a peer must know one of them. Outbound connections try them in order.
   let secrets: [PeerSecret]
-  let tls: PeerTLS?
+  /// `nil` without a cluster secret. With one, every connection uses TLS.
+  let tls: PeerCertificate?
   let hooks: PeerHooks
   let metrics: Metrics
   let log: Logger
@@ -114,9 +115,8 @@ final class AcceptedPeer: ChannelInboundHandler {
       call = try PeerHandshake.read(
         call: payload, nonce: nonce, fingerprint: fingerprint, secrets: peers.secrets)
       network?.forgetPending(context.channel)
-      if let tls = peers.tls, fingerprint.isEmpty, tls.isRequired() {
-        return reject(
-          "it connected without TLS, which this cluster requires: upgrade it", call, context)
+      if peers.tls != nil, fingerprint.isEmpty {
+        return reject("it connected without TLS: \(Advice.howToUpgrade)", call, context)
       }
       guard call.to == peers.id else {
         return reject(
@@ -150,7 +150,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     guard let tls = peers.tls,
       (try? context.pipeline.syncOperations.handler(type: NIOSSLServerHandler.self)) != nil
     else { return [] }
-    return tls.certificate.fingerprint
+    return tls.fingerprint
   }
 
   private func finish(
@@ -266,11 +266,12 @@ final class DialledPeer: ChannelInboundHandler {
     switch state {
     case .waiting:
       guard let tls = peers.tls else { return try call(payload, [], context) }
-      if PeerHandshake.offersTLS(payload) { return try secure(payload, tls, context) }
-      guard !tls.isRequired() else {
-        throw PeerError("it does not support TLS, which this cluster requires: upgrade it")
+      guard PeerHandshake.offersTLS(payload) else {
+        throw PeerError(
+          "it does not offer TLS: give it the cluster secret, or if it is too old, \(Advice.howToUpgrade)"
+        )
       }
-      try call(payload, [], context)
+      try secure(payload, tls, context)
     case .securing: throw PeerError("it sent unencrypted data during the TLS handshake")
     case .called(let nonces):
       let handshake = try PeerHandshake.read(
@@ -296,10 +297,10 @@ final class DialledPeer: ChannelInboundHandler {
 
   /// Starts TLS. The peer handshake continues once TLS is established.
   private func secure(
-    _ challenge: [UInt8], _ tls: PeerTLS, _ context: ChannelHandlerContext
+    _ challenge: [UInt8], _ tls: PeerCertificate, _ context: ChannelHandlerContext
   ) throws {
     state = .securing(challenge: challenge)
-    let handler = try NIOSSLClientHandler(context: tls.certificate.dialling, serverHostname: nil)
+    let handler = try NIOSSLClientHandler(context: tls.dialling, serverHostname: nil)
     try context.pipeline.syncOperations.addHandlers(
       [handler, UncleanShutdownFilter()], position: .first)
   }
@@ -352,9 +353,10 @@ final class DialledPeer: ChannelInboundHandler {
   private func fail(_ error: any Error, _ context: ChannelHandlerContext) {
     if error is PeerError || error is PeerRejection {
       link?.logFailure("\(error)")
-      let introduction = (error as? PeerRejection)?.introduction
-      if let introduction { link?.learn(of: introduction.book) }
-      peers.hooks.rejected(to.id, "\(error)", introduction?.handshake)
+      if let introduction = (error as? PeerRejection)?.introduction {
+        link?.learn(of: introduction.book)
+        peers.hooks.rejected(to.id, introduction.handshake)
+      }
     } else if error is NIOSSLError {
       link?.logFailure("TLS failed: \(error)")
     }

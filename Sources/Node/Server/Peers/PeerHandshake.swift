@@ -5,12 +5,9 @@
 //   acceptor -> dialler   welcome: hello, HMAC("accept", A, D, from, to, hello)
 //                         or rejection: reason, hello, HMAC("refuse", A, D, from, to, hello)
 //
-// Older versions neither send nor read the hello in a rejection.
-//
-// The suffix of nonce A signals TLS support. If both ends support it, TLS 1.3 starts after the
+// The suffix of nonce A offers TLS, which a node with a cluster secret requires. TLS 1.3 starts after the
 // challenge, and every MAC covers the fingerprint of the acceptor's certificate after D. A man in
-// the middle must replace the certificate or the nonce, and either invalidates the MACs. Older
-// versions continue unencrypted.
+// the middle must replace the certificate or the nonce, and either invalidates the MACs.
 //
 // Fresh nonces from both ends prevent replay, and distinct labels prevent reflection. Without a
 // cluster secret (loopback only, see NodeSettings) the key is a constant and proves nothing.
@@ -27,8 +24,8 @@ import Wire
 /// The peer rejected this node.
 struct PeerRejection: Error, CustomStringConvertible {
   var reason: String
-  /// The peer's authenticated introduction; `nil` from older versions, which send none.
-  var introduction: PeerIntroduction?
+  /// The peer's authenticated introduction.
+  var introduction: PeerIntroduction
 
   var description: String { "it rejected this node: \(reason)" }
 }
@@ -157,7 +154,6 @@ enum PeerHandshake {
     var reader = ByteReader(bytes)
     let isWelcome = try reader.bool()
     let reason = isWelcome ? "" : try reader.text()
-    if !isWelcome, reader.left == 0 { throw PeerRejection(reason: reason) }
     let handshake = try reader.blob32(limit: handshakeBytesMax)
     let mac = try reader.raw(macBytes)
     try reader.finish()

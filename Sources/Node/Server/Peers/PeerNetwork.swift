@@ -76,7 +76,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     nextConnection += 1
     let pipeline = channel.pipeline.syncOperations
     if let tls = context.tls {
-      try pipeline.addHandler(TLSGate(allowsPlaintext: true) { tls.certificate.accepting })
+      // A peer without TLS gets as far as the rejection, which tells it why.
+      try pipeline.addHandler(TLSGate(allowsPlaintext: true) { tls.accepting })
     }
     try pipeline.addHandler(handler)
   }

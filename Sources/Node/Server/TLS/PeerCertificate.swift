@@ -72,10 +72,3 @@ struct PeerCertificate: Sendable {
     }
   }
 }
-
-/// The TLS configuration for peer connections. Absent without a cluster secret.
-struct PeerTLS: Sendable {
-  let certificate: PeerCertificate
-  /// Returns whether all members support TLS, so that unencrypted peers must be rejected.
-  let isRequired: @Sendable () -> Bool
-}
