@@ -10,8 +10,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/suites.sh
 
-need_build_packages python3 python3-venv
-need_last_release
+need_build_packages python3 python3-venv litecoind
+need_last_release exctl excustody
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 need_python
 export CASTLE_RELEASE

@@ -10,7 +10,6 @@ import copy
 import hmac
 import json
 import os
-import pathlib
 import random
 import re
 import shutil
@@ -22,9 +21,9 @@ import pytest
 
 from castle import connection_to
 from fix import FIXCluster, Key, Session
+from last_release import RELEASE
 from raw_socket import RawSocket, frame
 
-RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
 REQUESTS = int(os.environ.get("CASTLE_FUZZ_REQUESTS", 6000))
 SEED = int(os.environ.get("CASTLE_FUZZ_SEED", 1))
 LIMITS = [

@@ -7,8 +7,6 @@ CASTLE_RELEASE names the folder with the last release's programs (scripts/upgrad
 import contextlib
 import itertools
 import json
-import os
-import pathlib
 import signal
 import threading
 import time
@@ -16,66 +14,47 @@ import time
 import pytest
 
 from browser import PASSWORD, Browser, customer, invite
-from castle import BUILD, Cluster, Unanswered, Worker, exchange, until
+from castle import Unanswered, Worker, exchange, until
+from last_release import OLD_VERSION, old_cluster, old_exctl, support_minimum
 from money import COLD, open_money
 from passkey import FLAG, Passkey
-from test_exctl import ok, refused
+from rolling import DAY, MINIMUM, NEWEST
+from test_exctl import ok
 from test_handover import Crowd
 from test_passkeys import challenge
 
-RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
-# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, bank transfers,
-# protected markets and the holders of bank accounts.
-PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS, PROTECTION, HOLDERS = 14, 15, 17, 18, 20, 22
 REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
-# Commands with the behaviour version that each needs. None affects the customers of the test.
-GATED = [
-    (AUCTIONS, ["symbol", "auction", "IDLEUSDT", "--duration", "1h"]),
-    (AUCTIONS, ["symbol", "filters", "IDLEUSDT", "volatilityBand=5%"]),
-    (PROTECTION, ["symbol", "protect", "IDLEUSDT", "--price", "100"]),
-    (BANKS, ["people", "policy", "tradeLevel=2"]),
-    (BANKS, ["service", "create", "books", "--role", "reporting"]),
-    (BANKS, ["network", "set", "USDT", "SEPA", "addressFormat=iban"]),
-    (HOLDERS, ["network", "set", "USDT", "SEPA", "addressFormat=iban", "holder=Castle"])]
+# Commands of the last release's behaviour versions. None affects the customers of the test.
+RECENT = [
+    ["symbol", "auction", "IDLEUSDT", "--duration", "1h"], ["symbol", "protect", "IDLEUSDT", "--price", "100"],
+    ["service", "create", "books", "--role", "reporting"],
+    ["network", "set", "USDT", "SEPA", "addressFormat=iban", "holder=Castle"]]
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 
 
 def post(cluster, token, path, body):
-    """Sends an admin request as exctl does: to the next node if one is down or shutting down. Any other error fails."""
+    """Sends an admin request as exctl does: to the next node if one is down or not ready. Any other error fails."""
     headers = {"Authorization": f"Bearer {token}"}
     for port in itertools.cycle(cluster.admin_ports):
         with contextlib.suppress(Unanswered):
             status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", json.dumps(body).encode(), headers)
-            if (status, answer) != (503, {"error": "not executed: this node is shutting down"}):
+            if status != 503 or not answer["error"].startswith("not executed: "):
                 assert status == 200, answer
                 return answer
         time.sleep(0.05)
 
 
-class Fleet:
-    """A cluster whose nodes run the last release's program or today's."""
-
-    def __init__(self):
-        self.cluster = Cluster(extra=["--request-weight-per-minute", "10000000"])
-        self.cluster.build = self.program
-        self.today = set()
-
-    def program(self, node):
-        return BUILD if node in self.today else RELEASE
-
-    def move(self, forward, crowd):
-        """All nodes change their program, one after another, the leader last."""
-        leader = self.cluster.leader()
-        for node in sorted(range(3), key=lambda node: node == leader):
-            assert self.cluster.kill(node, signal.SIGTERM) == 0, self.cluster.log(node)[-2000:]
-            self.today ^= {node}
-            self.cluster.start(node)
-            self.cluster.wait_ready()
-            crowd.goes_on(300)
-        assert self.today == ({0, 1, 2} if forward else set())
-        # Under load the nodes are hardly ever seen at one index by chance; this has all of them tell their hash of one.
-        ok(self.cluster, "verify", "--history")
+def move(fleet, forward, crowd):
+    """All nodes change their program, one after another, the leader last."""
+    leader = fleet.cluster.leader()
+    for node in sorted(range(3), key=lambda node: node == leader):
+        fleet.restart(node, is_old=not forward)
+        # The first upgraded node has had the version raised, and nothing raises it further.
+        assert fleet.versions() == [MINIMUM] * 3
+        crowd.goes_on(300)
+    # Under load the nodes are hardly ever seen at one index by chance; this has all of them tell their hash of one.
+    ok(fleet.cluster, "verify", "--history")
 
 
 class Operator(threading.Thread):
@@ -109,7 +88,7 @@ class Operator(threading.Thread):
 
 
 class Connector(Worker):
-    """Reports each deposit to a customer's address, with an id that behaviour version 7 normalises."""
+    """Reports each deposit to a customer's address, with an id that Castle normalises."""
 
     def __init__(self, cluster):
         super().__init__()
@@ -205,13 +184,12 @@ class Listing:
             assert sum(float(candle[5]) for candle in candles) == self.volume
 
 
-@pytest.fixture(params=[{}, {"EXNODE_DRILL_NEWEST_LEVEL": "6"}], ids=["newest behaviour version", "never raised"])
+@pytest.fixture(params=[MINIMUM, OLD_VERSION])
 def fleet(request):
-    """Three nodes of the last release, at its newest behaviour version or at that of release 0.2."""
-    fleet = Fleet()
-    with contextlib.ExitStack() as running:
-        with fleet.cluster.environment(lambda node: request.param):
-            running.enter_context(fleet.cluster)
+    """Three nodes of the last release, at its newest behaviour version or at that of the release before."""
+    with old_cluster(request.param) as fleet:
+        support_minimum(fleet)
+        assert fleet.versions() == [request.param] * 3
         yield fleet
 
 
@@ -220,40 +198,35 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     cluster.customer("vault", USDT=1_000_000)
     cluster.customer("petty")
     operator = Operator(cluster)
-    level = ok(cluster, "settings")["level"]
     listing = Listing(cluster)
     cluster.admin("POST", "/admin/v1/assets", {"name": "IDLE"})
     ok(cluster, "symbol", "add", "IDLEUSDT", "--base", "IDLE", "--quote", "USDT", "--tick-size=1", "--step-size=1")
     with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
         links = {name: invite(cluster, f"{name}@example.com") for name in ("early", "kept", "replaced")}
-        passkey = add_passkey(connector.owner) if level >= PASSKEYS else None
-        fleet.move(True, crowd)
+        passkey = add_passkey(connector.owner)
+        move(fleet, True, crowd)
         # The old binary must be able to read whatever these requests store.
         reissue(cluster, "early@example.com")
         listing.trade()
-        for needed, words in GATED:
-            if level < needed:
-                assert "behaviour" in refused(cluster, *words)
-            else:
-                ok(cluster, *words)
+        for words in RECENT:
+            ok(cluster, *words)
         ok(cluster, "person", "level", "ada@example.com", "1")
         ok(cluster, "backup", "once", "--to", cluster.folder / "backup")
-        ok(cluster, "snapshot", "verify", cluster.folder / "backup", "--record")
-        assert is_accepted(cluster, links["early"]) == (level < REVOKED_ACCESS)
-        if passkey and level < REVOKED_ACCESS:
-            assert takes_a_touch(connector.owner, passkey)
+        code, said = old_exctl(cluster, "snapshot", "verify", cluster.folder / "backup", "--record")
+        assert code == 0, said
+        assert not is_accepted(cluster, links["early"])
+        fleet.add_run_time(DAY - 3600)
         for forward in (False, True):
-            fleet.move(forward, crowd)
+            move(fleet, forward, crowd)
         assert not any("in plain" in cluster.log(node) for node in range(3))
         assert all("by TLS" in cluster.log(node) for node in range(3))
-        newest = {node["newestLevel"] for node in ok(cluster, "status")}
-        assert len(newest) == 1 and ok(cluster, "settings")["level"] == level
-        if level < max(newest):
-            ok(cluster, "settings", "level", str(max(newest)))
-        assert ok(cluster, "settings")["level"] == max(newest)
-        cluster.wait_shown()
-        assert not takes_a_touch(connector.owner, passkey or add_passkey(connector.owner))
+        # The rollback has discarded the run time.
+        fleet.add_run_time(DAY - 3600)
+        fleet.wait_for(seconds_left=range(3000, 3600))
+        fleet.add_run_time(3600)
+        fleet.wait_version(NEWEST)
+        assert not takes_a_touch(connector.owner, passkey)
         links["new"] = reissue(cluster, "replaced@example.com")
         ok(cluster, *REQUIRE_LEVEL)
         listing.use_auctions()
