@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# contract.sh: adds what is offered anew to Tests/Releases/contract.txt, where it counts as promised. Nothing takes a
-# line away.
+# contract.sh: rewrites Tests/Releases/contract.txt, the snapshot of this release's user interface. The changelog must
+# give the upgrade step for each line that goes.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -10,5 +10,5 @@ need_build_packages python3 python3-venv
 need_python
 scripts/build.sh
 CASTLE_CONTRACT=write scripts/unit.sh Gateway ContractTests ||
-  die "the contract tests failed; keep every name in Tests/Releases/contract.txt available"
+  die "the contract tests of the Binance API failed; see above"
 .venv/bin/python3 Tests/Releases/contract.py

@@ -149,7 +149,7 @@ def test_the_dependency_in_the_readme_resolves(tmp_path):
     assert found.split() == ["castle"]
 
 
-def test_the_released_declarations_of_the_library_remain():
+def test_the_library_has_its_listed_declarations():
     assert_still_offered("library")
 
 

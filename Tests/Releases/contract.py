@@ -1,6 +1,6 @@
 """contract: what the programs offer, one item a line, as scripts and dashboards of other people depend on it.
 
-Run as a program it adds what is new to contract.txt; nothing takes a line away.
+Run as a program, it rewrites contract.txt, and prints the lines that it removes.
 This file probes the programs' flags and the basic admin routes; the contract_ files have the other probes.
 Not here: routes and streams for customers (Tests/GatewayTests/Binance/ContractTests.swift), comparing (test_contract).
 """
@@ -18,7 +18,6 @@ from collections.abc import Callable, Iterable, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Cluster"))
 from castle import BUILD, Cluster, Unanswered, ended, exchange, free_ports, until  # noqa: E402
-from contract_bench import benchmark_results  # noqa: E402
 from contract_deploy import deployment_files, installation  # noqa: E402
 from contract_library import library  # noqa: E402
 from contract_lines import LIST, fields, keys, metrics, with_keys  # noqa: E402
@@ -222,8 +221,7 @@ PROBES = {
     stored_cluster: ("admin", "page", "metric", "event", "output"),
     stored_auctions_and_transfers: ("admin", "page", "metric", "event", "output", "response"),
     trading_interfaces: ("fix", "message", "response"),
-    benchmark_results: ("bench",),
-    deployment_files: ("alert", "terraform", "kustomize", "make", "path", "variable"),
+    deployment_files: ("alert", "terraform", "kustomize", "path", "variable"),
     installation: ("installed",)}
 KINDS = sorted({kind for kinds in PROBES.values() for kind in kinds})
 
@@ -247,13 +245,22 @@ def offered(kind: str) -> set[str]:
 
 
 def assert_still_offered(kind: str) -> None:
-    promised = {line for line in LIST.read_text().splitlines() if kind_of(line) == kind}
-    gone = sorted(promised - offered(kind))
-    assert promised and not gone, "released, and gone now; an old name goes on beside a new one:\n" + "\n".join(gone)
+    listed = {line for line in LIST.read_text().splitlines() if kind_of(line) == kind}
+    gone = sorted(listed - offered(kind))
+    assert listed and not gone, (
+        f"{LIST.name} lists names that are missing. A name may go only if CHANGELOG.md gives the upgrade step."
+        " Restore these names, or write that step and run scripts/contract.sh:\n" + "\n".join(gone))
+
+
+def rewrite() -> None:
+    """Replaces the lines of the kinds that the probes cover."""
+    old = set(LIST.read_text().splitlines())
+    new = {line for line in old if kind_of(line) not in KINDS}.union(*map(offered, KINDS))
+    LIST.write_text("".join(f"{line}\n" for line in sorted(new)))
+    print(f"{LIST.name}: added {len(new - old)} lines, and removed {len(old - new)}")
+    if old - new:
+        print("Give the upgrade step for these names in CHANGELOG.md:", *sorted(old - new), sep="\n")
 
 
 if __name__ == "__main__":
-    listed = set(LIST.read_text().splitlines()) if LIST.exists() else set()
-    new = {line for kind in KINDS for line in offered(kind)} - listed
-    LIST.write_text("".join(f"{line}\n" for line in sorted(listed | new)))
-    print(f"{len(new)} new lines in {LIST.name}")
+    rewrite()

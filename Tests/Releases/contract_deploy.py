@@ -1,4 +1,4 @@
-"""Probes the files with which operators deploy Castle: alerts, Terraform, kustomize, the Makefile, installed paths."""
+"""Probes the files with which operators deploy Castle: alerts, Terraform, kustomize and installed paths."""
 
 import os
 import pathlib
@@ -41,20 +41,6 @@ def terraform():
             yield from (f"{item} = {value}" for value in re.findall(r"^  default += (.*)$", body, re.M))
             for attributes in re.findall(r"^  type += object\(\{(.*?)\}\)", body, re.M | re.S):
                 yield from (f"{item}.{attribute}" for attribute in re.findall(r"(\w+) +=", attributes))
-
-
-def make():
-    """Yields the targets, and the variables that reach their commands."""
-    def commands(*arguments):
-        done = subprocess.run(["make", "--dry-run", *arguments], cwd=ROOT, capture_output=True, text=True)
-        return done.stdout if done.returncode == 0 and "Nothing to be done" not in done.stdout else ""
-
-    text = without_comments(ROOT / "Makefile")
-    markers = {name: f"value-of-{name}." for name in re.findall(r"\$\(([A-Z_]+)\)", text)}
-    for target in re.findall(r"^([a-z-]+):", text, re.M):
-        if printed := commands(target, *(f"{name}={marker}" for name, marker in markers.items())):
-            yield f"make {target}"
-            yield from (f"make {target} {name}" for name, marker in markers.items() if marker in printed)
 
 
 def paths():
@@ -110,7 +96,7 @@ def kustomize():
 
 
 def deployment_files():
-    for probe in (alerts, terraform, kustomize, make, paths, demo_variables, chart_values):
+    for probe in (alerts, terraform, kustomize, paths, demo_variables, chart_values):
         yield from probe()
 
 

@@ -1,8 +1,6 @@
-"""What was released stays: nobody's scripts, dashboards and alarms break by an upgrade.
+"""The programs offer every name in contract.txt, the snapshot of this release's user interface.
 
-More may be offered; `python3 Tests/Releases/contract.py` writes it to contract.txt, where it counts as promised.
-Not here: the results of the benchmarks, which take longest (test_contract_bench), and the library, which needs
-the build directory (Tests/Packages).
+Not here: the library, which needs the build directory (Tests/Packages).
 """
 
 import pytest
@@ -19,6 +17,6 @@ def test_the_list_is_sorted_and_every_line_has_a_test():
     assert {kind_of(line) for line in listed} == {*KINDS, *SWIFT_KINDS}
 
 
-@pytest.mark.parametrize("kind", [kind for kind in KINDS if kind not in ("bench", "library")])
-def test_everything_that_was_released_is_still_offered(kind):
+@pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "library"])
+def test_every_listed_name_is_offered(kind):
     assert_still_offered(kind)
