@@ -63,7 +63,7 @@ def test_time_goes_on_after_all_clocks_were_ahead_and_are_put_right(cluster):
     # What nobody stamped may be lost: half a second.
     assert told(cluster, cluster.leader()) > before - 1000
     trade(cluster, someone)
-    assert all(cluster.metrics(n)["castle_time_ahead_microseconds"] > 3_500_000_000 for n in range(3))
+    assert all(cluster.metrics(n)["castle_time_ahead_seconds"] > 3500 for n in range(3))
     clock.write_text("3600")
     wait_ahead(cluster, [0])
     trade(cluster, someone, seconds=1)

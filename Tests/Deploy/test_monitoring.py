@@ -30,8 +30,6 @@ PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())
 ONCE_TOLD = {
     "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused",
     "castle_network_is_bank", "castle_asset_capacity_used_ratio"}
-# Names of the first release, which stay beside those in seconds.
-IN_MICROSECONDS = {"clock_offset", "log_sync", "snapshot", "time_ahead"}
 
 
 def promtool(*arguments: str, text: str = "") -> subprocess.CompletedProcess[str]:
@@ -143,12 +141,9 @@ def test_each_metric_exists_that_rules_and_dashboard_name(cluster: Cluster) -> N
     until(30, lambda: f"no node has {missing()}", lambda: not missing())
 
 
-def test_promtool_objects_to_nothing_but_the_old_names(cluster: Cluster) -> None:
-    _, _, text = exchange(cluster.admin_ports[0], "GET", "/metrics", tls=cluster.tls)
-    complaints = promtool("check", "metrics", text=text.decode()).stderr.splitlines()
-    old = {name for name in IN_MICROSECONDS if f"castle_{name}_microseconds" in " ".join(complaints)}
-    assert len(complaints) == len(IN_MICROSECONDS) and old == IN_MICROSECONDS, complaints
-    _, _, text = exchange(cluster.admin_ports[0], "GET", "/metrics?aliases=no", tls=cluster.tls)
+@pytest.mark.parametrize("path", ["/metrics", "/metrics?aliases=no"])
+def test_promtool_accepts_the_metrics_whatever_the_query(cluster: Cluster, path: str) -> None:
+    _, _, text = exchange(cluster.admin_ports[0], "GET", path, tls=cluster.tls)
     assert b"castle_clock_offset_seconds" in text
     checked = promtool("check", "metrics", text=text.decode())
     assert checked.returncode == 0 and not checked.stderr, checked.stderr

@@ -32,14 +32,6 @@ extension AdminService {
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
         ("queued_commands", "Commands queued on the leader.", "\(status.load.queuedCommands)"),
         ("faults", "Faults that need an operator.", "\(faults)"),
-        (
-          "clock_offset_microseconds", "Offset of this node's clock from the quorum's.",
-          "\(status.clock.offset ?? 0)"
-        ),
-        (
-          "time_ahead_microseconds", "How far cluster time is ahead of the nodes' clocks.",
-          "\(status.clock.ahead)"
-        ),
         ("http_connections", "Open HTTP connections.", "\(connections)"),
         ("http_waiting", "Requests waiting for a response.", "\(waiting)"),
         ("stream_subscriptions", "Active stream subscriptions.", "\(subscriptions)"),
@@ -142,14 +134,6 @@ extension AdminService {
         "\(status.load.movements)"
       ),
       ("movements_max", "Limit on retained funds movement ids.", "\(status.load.movementsMax)"),
-    ]
-  }
-
-  /// Removes the legacy metrics in microseconds, which have equivalents in seconds.
-  static func withoutAliases(_ text: [UInt8]) -> [UInt8] {
-    let lines = String(decoding: text, as: UTF8.self).split(separator: "\n")
-    return Array(lines.filter { !$0.contains("_microseconds") }.joined(separator: "\n").utf8) + [
-      0x0A
     ]
   }
 

@@ -81,9 +81,7 @@ final class AdminService: HTTPService {
 
   func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
     switch (request.method, request.path) {
-    case ("GET", "/metrics"):
-      let isPlain = request.query == Array("aliases=no".utf8)
-      slot.send(Self.text(isPlain ? Self.withoutAliases(metricsText()) : metricsText()))
+    case ("GET", "/metrics"): slot.send(Self.text(metricsText()))
     case ("GET", "/health/live"): slot.send(Self.text(Array("live\n".utf8)))
     case ("GET", "/health/ready"): slot.send(readiness())
     default:

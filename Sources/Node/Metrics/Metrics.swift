@@ -95,7 +95,6 @@ final class Metrics: Sendable {
   let reads = Counter()
   let readsFailed = Counter()
   let syncs = Counter()
-  let syncMicroseconds = Counter()
   let logEntries = Counter()
   /// How long a group of log writes took to become durable.
   let syncTimes = Histogram.ofTimes()
@@ -165,14 +164,12 @@ final class Metrics: Sendable {
     counter("reads_total", "Queries answered.", reads)
     counter("reads_failed_total", "Queries that found no leader in time.", readsFailed)
     counter("log_syncs_total", "Groups of log writes synced to disk.", syncs)
-    counter("log_sync_microseconds_total", "Time spent syncing the log.", syncMicroseconds)
     counter("log_entries_total", "Log entries written.", logEntries)
     counter("runs_total", "Applied batches stored.", batches)
     counter("rows_total", "Rows stored.", rowsStored)
     counter("flushes_total", "Finished flushes of the state store.", flushes)
     counter("snapshots_total", "Snapshots created.", snapshots.made)
     counter("snapshot_bytes_total", "Total size of the snapshots created.", snapshots.bytes)
-    counter("snapshot_microseconds_total", "Time spent creating snapshots.", snapshots.microseconds)
     head("snapshot_seconds_total", "Time spent creating snapshots.", "counter")
     out += "castle_snapshot_seconds_total \(Double(snapshots.microseconds.current) / 1e6)\n"
     counter("snapshot_bytes_sent_total", "Bytes of snapshots sent.", snapshots.bytesSent)

@@ -96,7 +96,6 @@ struct DiskThread: Sendable {
     }
     shared.metrics.syncs.add()
     let took = UInt64(max(0, SystemClock.monotonic() - start))
-    shared.metrics.syncMicroseconds.add(took)
     shared.metrics.syncTimes.add(took)
     let entries = writes.reduce(0) { $0 + $1.entries.count }
     shared.metrics.logEntries.add(UInt64(entries))
