@@ -17,7 +17,6 @@ declare -A meant_in=(
 
 need_linters
 tools=.build/python/lint/bin
-# Some files in scripts are links into demo, and are checked there.
 files() { find "${@:2}" -maxdepth 1 -type f -name "*.$1" | sort; }
 mapfile -t python < <(files py scripts demo demo/{ethereum,hummingbot,rehearsal} web deploy/helm/castle/files)
 failed=()

@@ -16,10 +16,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 all_parts=(lint swift sim cluster web releases packages compat deploy)
 selection=all
 build=(scripts/build.sh)
-case ${1:-} in
-  --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) build+=(--demo) && shift ;;
-  --rest) shift ;; # Accepted for existing pipelines; it selects everything.
-esac
+if [[ ${1:-} == --quick ]]; then
+  selection=quick all_parts=(lint swift sim cluster web releases compat) build+=(--demo)
+  shift
+fi
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=("${all_parts[@]}")
 for part in "${parts[@]}"; do
