@@ -175,7 +175,7 @@ def served(cluster: Cluster) -> Iterator[str]:
         name.startswith("castle_withdrawals_open") for node in range(3) for name in cluster.metrics(node)))
     yield from metrics(name for node in range(3) for name in cluster.metrics(node))
     newest = cluster.told(0)["newestLevel"]
-    for method, path, body in [("POST", "level", {"level": newest}), *ADMIN]:
+    for method, path, body in [("POST", "behaviour", {"level": newest}), *ADMIN]:
         status, answer = ask(cluster, method, path, body)
         # The nodes compare their states after they were told to, and their status tells it then.
         end = time.time() + 30

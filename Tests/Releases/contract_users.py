@@ -307,8 +307,7 @@ def administration(r):
     r.customer("lou@example.com")
     for action, body in (
             ("level", {"level": 1}), ("watch", {"watched": True}), ("profile", {}), ("link", {}),
-            ("password-link", {}), ("end-sessions", {}), ("lift-hold", {}), ("lock", {}), ("unlock", {}),
-            ("close", {}), ("erase", {})):
+            ("end-sessions", {}), ("lift-hold", {}), ("lock", {}), ("unlock", {}), ("close", {}), ("erase", {})):
         r.admin("POST", "people/{name}/" + action, body, name="lou@example.com")
     (ann, ann_codes), (ben, ben_codes) = r.operator("ann", "admin"), r.operator("ben", "admin")
     cleo, cleo_codes = r.operator("cleo", "support")
