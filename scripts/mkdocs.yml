@@ -2,8 +2,6 @@
 site_name: Castle
 docs_dir: ../docs
 site_dir: ../.build/site
-# OPERATOR.md only forwards the links of old alert rules.
-exclude_docs: /OPERATOR.md
 hooks: [site_hooks.py]
 theme:
   name: readthedocs

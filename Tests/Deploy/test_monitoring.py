@@ -121,13 +121,6 @@ def test_each_alert_is_a_heading_of_the_manual_with_three_answers() -> None:
     assert told == set(ALERTS), "headings of alerts that are gone"
 
 
-def test_the_old_manual_links_each_alert_to_its_runbook() -> None:
-    """Released rules and alarms refer to headings in docs/OPERATOR.md."""
-    page = (ROOT / "docs" / "OPERATOR.md").read_text()
-    for name in ALERTS:
-        assert f"\n### [{name}](operating/alerts.md#{name.lower()})\n" in page, name
-
-
 def test_each_metric_exists_that_rules_and_dashboard_name(cluster: Cluster) -> None:
     texts = [rule["expr"] for rule in ALERTS.values()] + list(expressions().values())
     named = {name for text in texts for name in re.findall(r"\bcastle_\w+", text)}
