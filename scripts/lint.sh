@@ -33,7 +33,7 @@ MYPYPATH=Tests/Cluster "$tools"/mypy --strict --config-file scripts/mypy.ini --n
   --cache-dir .build/mypy --follow-imports silent \
   --untyped-calls-exclude castle --untyped-calls-exclude browser "${python[@]}" || failed+=(mypy)
 echo "[4/4] shellcheck"
-for script in $(files sh scripts demo demo/ethereum demo/rehearsal deploy/helm/castle/files); do
+for script in $(files sh scripts demo demo/ethereum demo/rehearsal); do
   "$tools"/shellcheck --shell bash --severity info --external-sources --source-path scripts \
     --exclude "$meant,${meant_in[${script##*/}]:-}" "$script" || failed+=("shellcheck($script)")
 done

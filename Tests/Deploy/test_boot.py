@@ -139,21 +139,6 @@ def test_the_branding_and_the_backup_schedule_reach_a_running_machine(cloud: Clo
     del cloud.module.variables["snapshot_days"]
 
 
-def test_an_upgrade_replaces_the_backup_timer_of_release_0_3(cloud: Cloud) -> None:
-    machine = cloud.nodes["2"]
-    machine.shell(r"""
-        systemctl disable --now castle-backup
-        cd /etc/systemd/system
-        printf '[Service]\nType=oneshot\nExecStart=/bin/true\n' >castle-backup.service
-        printf '[Timer]\nOnCalendar=*:0/10\n[Install]\nWantedBy=timers.target\n' >castle-backup.timer
-        systemctl daemon-reload
-        systemctl enable --now castle-backup.timer
-        /usr/local/lib/castle/services.sh
-        systemctl is-active castle-backup
-        systemctl is-enabled castle-backup""")
-    assert "castle-backup" not in machine.shell("systemctl list-timers --all")
-
-
 def check_history(cloud: Cloud, machine: Machine) -> None:
     """The node knows its bucket and its region."""
     bucket = cloud.module.made("aws_s3_bucket")[0]["bucket"]

@@ -5,7 +5,6 @@ Not here: installing it (Tests/Kubernetes).
 
 import json
 import re
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -294,30 +293,21 @@ def test_the_eks_values_need_a_certificate_and_span_zones() -> None:
     assert http[prefix + "attributes"] == fix[prefix + "attributes"] == "load_balancing.cross_zone.enabled=true"
 
 
-def test_the_upgrade_steps_keep_tls_on_all_ports_behind_an_ingress() -> None:
+def test_a_certificate_for_fix_serves_an_ingress_only_on_request() -> None:
     values = {key: EVERYTHING[key] for key in ("fix", "ingress", "trustedProxies")} | {"tls": {"existingSecret": "tls"}}
-    setting, = re.findall(r"`(tls\.ports): (\w+)`", (ROOT / "docs" / "operating" / "older-releases.md").read_text())
-    default, kept = (one(render(values, *flags), "Service") for flags in ((), ("--set", "=".join(setting))))
-    assert [service["spec"]["ports"][0]["port"] for service in (default, kept)] == [80, 443]
+    services = (one(render(values, *flags), "Service") for flags in ((), ("--set", "tls.ports=all")))
+    assert [service["spec"]["ports"][0]["port"] for service in services] == [80, 443]
 
 
-@pytest.mark.parametrize("values, flags", [
-    ({}, []),
-    (EVERYTHING, []),
-    (EVERYTHING | {"patches": {"pods": {"all": {"metadata": {"labels": {"a": "b"}}}}}}, ["--namespace", "venue"]),
-    ({}, ["-f", str(ROOT / "deploy" / "kubernetes" / "values.yaml")]),
-    ({}, ["-f", str(CHART / "values-eks.yaml"), "--skip-schema-validation"]),
-], ids=["defaults", "everything", "patches", "kustomize", "eks"])
-def test_values_for_one_region_render_as_in_release_0_5(values: dict[str, Any], flags: list[str], tmp_path) -> None:
-    """The archive has that release's templates, values and schema. Both charts get today's version, scripts and rules.
-
-    git archive b500a80:deploy/helm/castle templates values.yaml values.schema.json files/defaults.yaml | xz
-    """
-    shutil.copytree(CHART, tmp_path / "castle", ignore=shutil.ignore_patterns("templates"))
-    shutil.unpack_archive(Path(__file__).with_name("chart-0.5.tar.xz"), tmp_path / "castle")
-    old, new = (helm(values, "template", "castle", str(chart), *flags) for chart in (tmp_path / "castle", CHART))
-    assert old.returncode == 0, old.stderr
-    assert new.stdout.splitlines() == old.stdout.splitlines()
+@pytest.mark.parametrize("name, service, claim, size", [
+    ("castle", "castle-nodes", "data", "100Gi"), ("castle-connector-ltc", "castle-connector-ltc", "journal", "10Gi")])
+def test_an_upgrade_finds_the_volumes_of_installed_releases(name: str, service: str, claim: str, size: str) -> None:
+    """Kubernetes rejects a change of these fields, and another name would start with empty volumes."""
+    spec = one(render(EVERYTHING), "StatefulSet", name)["spec"]
+    assert (spec["selector"], spec["serviceName"], spec["podManagementPolicy"]) == (
+        {"matchLabels": {"app": name}}, service, "Parallel")
+    assert spec["volumeClaimTemplates"] == [{"metadata": {"name": claim}, "spec": {
+        "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}}]
 
 
 def test_the_regions_agree_on_the_voters_and_each_runs_its_own() -> None:

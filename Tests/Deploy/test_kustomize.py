@@ -1,4 +1,4 @@
-"""The kustomize manifests match the chart and Kubernetes' schemas, and suit the clusters that 0.3 installed."""
+"""The kustomize manifests match the chart and Kubernetes' schemas, and suit installed clusters."""
 
 import filecmp
 import os
@@ -38,16 +38,6 @@ def test_a_copy_of_the_directory_builds_without_the_chart(tmp_path: Path) -> Non
         assert scripts[script.name] == script.read_text(), script.name
 
 
-def test_the_kustomization_of_release_0_4_still_finds_the_scripts(tmp_path: Path) -> None:
-    shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
-    base = tmp_path / "deploy" / "kubernetes" / "base"
-    file = base / "kustomization.yaml"
-    file.write_text(file.read_text().replace("scripts.yaml", "../../helm/castle/files"))
-    found, current = (one(manifests(folder), "ConfigMap")["data"] for folder in (base, "base"))
-    # Only the chart's hook runs the preflight.
-    assert {**found, "preflight.py": current["preflight.py"]} == current
-
-
 def test_the_documented_patches_give_every_pod_another_secret(tmp_path: Path) -> None:
     guide = (ROOT / "docs" / "operating" / "kubernetes.md").read_text()
     patches = re.search(r"```yaml\n(patches:.*?)```", guide, re.S)[1]
@@ -66,7 +56,7 @@ def test_the_documented_patches_give_every_pod_another_secret(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("name, storage_class", [("base", {}), ("aws", {"storageClassName": "castle"})])
-def test_the_immutable_fields_are_those_of_release_0_3(name: str, storage_class: dict[str, str]) -> None:
+def test_the_immutable_fields_are_those_of_installed_clusters(name: str, storage_class: dict[str, str]) -> None:
     nodes = one(manifests(name), "StatefulSet")["spec"]
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "50Gi"}}, **storage_class}
     assert nodes["volumeClaimTemplates"] == [{"metadata": {"name": "data"}, "spec": claim}]

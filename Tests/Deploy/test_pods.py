@@ -69,9 +69,9 @@ class Pod:
         script = " && ".join([*mounts, 'exec "$@"'])
         return ["ip", "netns", "exec", self.host, "sh", "-c", script, "sh", *user, "env", *variables, *words]
 
-    def start(self) -> None:
+    def start(self, *words: str) -> None:
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen(self.command("/etc/castle/start.py"), stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command(*words or ["/etc/castle/start.py"]), stdout=log, stderr=log)
 
     def stop(self) -> None:
         if self.process:
@@ -182,3 +182,13 @@ def test_pods_found_an_exchange_once_and_keep_their_identities(pods: list[Pod]) 
     hosts.write_text(hosts.read_text().replace(pods[2].address, pods[1].address))
     output = pods[0].attempt("timeout", "3", "/etc/castle/restore.py", "s3://absent/castle").stderr
     assert "castle-2 has not reported an empty volume (its address still leads to the pod castle-1)" in output
+
+
+def test_a_connector_pauses_and_starts_without_the_voters_variables(pods: list[Pod]) -> None:
+    pod = pods[0]
+    pod.output("touch", "/var/lib/castle/pause")
+    pod.start("env", "-u", "POD", "-u", "CASTLE_ADMIN_URLS", "/etc/castle/start.py", "connector", "ltc")
+    until(30, pod.log, lambda: "paused for maintenance" in pods[1].attempt("exctl", "status").stderr)
+    pod.output("rm", "/var/lib/castle/pause")
+    # The manifests have no connector, so excustody starts and finds no settings.
+    assert pod.process.wait(timeout=30) != 0 and "/etc/castle/connector-ltc.conf" in pod.log(), pod.log()

@@ -9,6 +9,4 @@ generatorOptions: {disableNameSuffixHash: true}
 configMapGenerator:
   - name: castle
     behavior: merge
-    # The pods' first ids. Afterwards, the id on a pod's volume counts.
-    literals: [ids=1 2 3]
     files: [castle.conf]

@@ -175,7 +175,7 @@ data:
   
     def is_known_to_exist() -> bool:
         """Returns whether anything other than the record shows that the exchange was created earlier."""
-        if (pod.CONFIG / "restoring").exists() or identity.configured_ids() != identity.FOUNDER_IDS:
+        if (pod.CONFIG / "restoring").exists():
             return True
         if identity.directories() and not FOUNDER.exists():
             return True
@@ -260,7 +260,7 @@ data:
     from pathlib import Path
   
     import pod
-    from pod import CONFIG, VOLUME, Failure, Voter, log
+    from pod import VOLUME, Voter, log
   
     FOUNDER_IDS = [voter.ordinal + 1 for voter in pod.voters()]
     # Exists from the moment that this pod may found a cluster until it has been ready once.
@@ -270,18 +270,6 @@ data:
     # Contains the id of a new node that can no longer be admitted.
     ABANDONED = VOLUME / "abandoned"
     ABANDON_SECONDS = 10
-  
-  
-    def configured_ids() -> list[int]:
-        """Returns the pods' ids as the ConfigMap lists them. The id on a pod's volume takes precedence."""
-        file = CONFIG / "ids"
-        if not file.exists():
-            return FOUNDER_IDS
-        ids = [int(number) for number in re.findall(r"\d+", file.read_text())]
-        if len(set(ids)) != 3 or len(ids) != 3:
-            raise Failure(
-                f"ids in the ConfigMap {pod.release()} is '{file.read_text().strip()}'; expected three different ids")
-        return ids
   
   
     def directories() -> dict[int, Path]:
@@ -297,8 +285,7 @@ data:
     def next_id(voter: Voter, highest: int) -> int:
         """Returns an unused id. Of n voters, each takes every nth number, so they need not agree on their choices."""
         highest = max([highest, *directories()])
-        configured = configured_ids()[voter.ordinal]
-        return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
+        return highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
   
   
     def remove_abandoned_node() -> None:
@@ -467,7 +454,6 @@ data:
     SAVED = Path("/dev/shm/journal-is-saved")
     SAVE_SECONDS = 3600
     RETRY_SECONDS = 15
-    USAGE_ERROR = 64
   
   
     def command(verb: str, direction: str) -> list[str]:
@@ -480,14 +466,9 @@ data:
         while True:
             done = subprocess.run(command("journal", "--to"), capture_output=True, text=True)
             text = (done.stdout + done.stderr).strip()
-            # The image of release 0.4 lacks the command, and must stay usable with this chart.
-            is_unsupported = done.returncode == USAGE_ERROR and "journal" not in subprocess.run(
-                ["exctl", "backup", "--help"], capture_output=True, text=True).stdout
-            if is_unsupported:
-                text = "warning: this image cannot back up the journal; upgrade it"
             if text != reported:
                 log(reported := text)
-            if done.returncode == 0 or is_unsupported:
+            if done.returncode == 0:
                 SAVED.touch()
             else:
                 SAVED.unlink(missing_ok=True)
@@ -556,7 +537,7 @@ data:
     """Shared by the scripts of the pods: the voters' addresses and status, logging and errors.
   
     A container that restarts gets the newest scripts but keeps its pod's specification, so the scripts must also work with
-    the environment and mounts of earlier releases. They must work with the previous image too, for a rollback.
+    the environment and mounts of the previous release. They must work with its image too, for a rollback.
     """
   
     import contextlib
@@ -650,14 +631,13 @@ data:
   
   
     def voters() -> list[Voter]:
-        """Returns the voters of all regions, in the same order in each."""
+        """Returns the voters of all regions, in the same order in each. A connector's pod knows none."""
         if listed := os.environ.get("REGION_VOTERS"):
             return [Voter(ordinal, **entry | {"url": urllib.parse.urlsplit(entry["url"])})
                     for ordinal, entry in enumerate(json.loads(listed))]
-        # The read replicas of release 0.3 lack the variable.
-        urls = os.environ.get("CASTLE_ADMIN_URLS") or ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
+        urls = os.environ.get("CASTLE_ADMIN_URLS", "").replace(",", " ").split()
         found = []
-        for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls.split(","))):
+        for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls)):
             labels = str(url.hostname).split(".")
             found.append(Voter(ordinal, url, name=labels[0], host=".".join(labels[:2])))
         return found
@@ -693,8 +673,8 @@ data:
   
   
     def highest_id(status: Status) -> int:
-        """Returns the highest id that the node's cluster has used. Release 0.3 reports only the present members."""
-        return max([int(status.get("highestId", 0)), *member_ids(status)])
+        """Returns the highest id that the node's cluster has used, or 0 if the pod runs no node."""
+        return int(status.get("highestId", 0))
   
   
     def has_cluster() -> bool:
@@ -1037,11 +1017,11 @@ data:
         Yields the response, which the caller may change.
         """
         log(reason)
-        tls = None
-        if pod.voters()[0].url.scheme == "https":
+        tls, local = None, pod.local_voters()
+        if local and local[0].url.scheme == "https":
             tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
             tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-        body = {"pod": os.environ.get("POD"), "region": pod.local_voters()[0].region, "waiting": cause, "error": reason}
+        body = {"pod": os.environ.get("POD"), "region": local[0].region if local else "", "waiting": cause, "error": reason}
         with pod.serving(7081, 503, lambda: body, tls):
             yield body
   
@@ -1112,7 +1092,7 @@ data:
         addresses = {own[1]: own[0].peer_address} if own else {}
         others = [voter for voter in pod.voters() if not own or voter != own[0]]
         for voter in sorted(others, key=lambda voter: "id" not in statuses[voter.ordinal]):
-            number = statuses[voter.ordinal].get("id", identity.configured_ids()[voter.ordinal])
+            number = statuses[voter.ordinal].get("id", identity.FOUNDER_IDS[voter.ordinal])
             addresses.setdefault(number, voter.peer_address)
         return ",".join(f"{number}={address}" for number, address in sorted(addresses.items()))
   
@@ -1200,6 +1180,3 @@ data:
   
     if __name__ == "__main__":
         pod.run(main)
-  start.sh: |
-    # The pods of release 0.3 run this file when their container restarts during an upgrade.
-    exec python3 /etc/castle/start.py

@@ -18,9 +18,8 @@ peers=$(jq -er .peers <<<"$members")
 # The node reads these at its next start. Founders keep the list that they all began with until their exchange lives.
 grep -qxF -e "cluster-state = new" -e "peers = $peers" castle.conf || sed -i "s|^peers = .*|peers = $peers|" castle.conf
 
-# The module of release 0.4 has no schedule.
-schedule=$(jq -r '.backup // empty | "EVERY=\(.every)\nKEEP=\(.keep)"' <<<"$members")
-if [[ -n $schedule && (! -e backup.env || $(<backup.env) != "$schedule") ]]; then
+schedule=$(jq -er '.backup | "EVERY=\(.every)\nKEEP=\(.keep)"' <<<"$members")
+if [[ ! -e backup.env || $(<backup.env) != "$schedule" ]]; then
   echo "$schedule" >backup.env.new
   mv backup.env.new backup.env
   systemctl try-restart castle-backup

@@ -13,11 +13,6 @@ timer() { # timer NAME USER WHEN
   printf '[Timer]\nOnCalendar=%s\n[Install]\nWantedBy=timers.target\n' "$3" >"/etc/systemd/system/castle-$1.timer"
 }
 
-# Release 0.3 ran the backups from a timer.
-if [[ -e /etc/systemd/system/castle-backup.timer ]]; then
-  systemctl disable --now castle-backup.timer
-  rm /etc/systemd/system/castle-backup.timer
-fi
 timer report castle minutely
 timer members root minutely
 timer reserves castle minutely

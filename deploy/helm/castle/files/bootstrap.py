@@ -42,7 +42,7 @@ def claim(record: str, name: str) -> bool:
 
 def is_known_to_exist() -> bool:
     """Returns whether anything other than the record shows that the exchange was created earlier."""
-    if (pod.CONFIG / "restoring").exists() or identity.configured_ids() != identity.FOUNDER_IDS:
+    if (pod.CONFIG / "restoring").exists():
         return True
     if identity.directories() and not FOUNDER.exists():
         return True

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 import pod
-from pod import CONFIG, VOLUME, Failure, Voter, log
+from pod import VOLUME, Voter, log
 
 FOUNDER_IDS = [voter.ordinal + 1 for voter in pod.voters()]
 # Exists from the moment that this pod may found a cluster until it has been ready once.
@@ -16,18 +16,6 @@ JOINING = VOLUME / "joining"
 # Contains the id of a new node that can no longer be admitted.
 ABANDONED = VOLUME / "abandoned"
 ABANDON_SECONDS = 10
-
-
-def configured_ids() -> list[int]:
-    """Returns the pods' ids as the ConfigMap lists them. The id on a pod's volume takes precedence."""
-    file = CONFIG / "ids"
-    if not file.exists():
-        return FOUNDER_IDS
-    ids = [int(number) for number in re.findall(r"\d+", file.read_text())]
-    if len(set(ids)) != 3 or len(ids) != 3:
-        raise Failure(
-            f"ids in the ConfigMap {pod.release()} is '{file.read_text().strip()}'; expected three different ids")
-    return ids
 
 
 def directories() -> dict[int, Path]:
@@ -43,8 +31,7 @@ def stored_id() -> int | None:
 def next_id(voter: Voter, highest: int) -> int:
     """Returns an unused id. Of n voters, each takes every nth number, so they need not agree on their choices."""
     highest = max([highest, *directories()])
-    configured = configured_ids()[voter.ordinal]
-    return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
+    return highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
 
 
 def remove_abandoned_node() -> None:

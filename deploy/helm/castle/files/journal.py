@@ -18,7 +18,6 @@ from pod import VOLUME, Failure, log
 SAVED = Path("/dev/shm/journal-is-saved")
 SAVE_SECONDS = 3600
 RETRY_SECONDS = 15
-USAGE_ERROR = 64
 
 
 def command(verb: str, direction: str) -> list[str]:
@@ -31,14 +30,9 @@ def save() -> NoReturn:
     while True:
         done = subprocess.run(command("journal", "--to"), capture_output=True, text=True)
         text = (done.stdout + done.stderr).strip()
-        # The image of release 0.4 lacks the command, and must stay usable with this chart.
-        is_unsupported = done.returncode == USAGE_ERROR and "journal" not in subprocess.run(
-            ["exctl", "backup", "--help"], capture_output=True, text=True).stdout
-        if is_unsupported:
-            text = "warning: this image cannot back up the journal; upgrade it"
         if text != reported:
             log(reported := text)
-        if done.returncode == 0 or is_unsupported:
+        if done.returncode == 0:
             SAVED.touch()
         else:
             SAVED.unlink(missing_ok=True)

@@ -1,7 +1,7 @@
 """Shared by the scripts of the pods: the voters' addresses and status, logging and errors.
 
 A container that restarts gets the newest scripts but keeps its pod's specification, so the scripts must also work with
-the environment and mounts of earlier releases. They must work with the previous image too, for a rollback.
+the environment and mounts of the previous release. They must work with its image too, for a rollback.
 """
 
 import contextlib
@@ -95,14 +95,13 @@ def token_text(file: Path) -> str:
 
 
 def voters() -> list[Voter]:
-    """Returns the voters of all regions, in the same order in each."""
+    """Returns the voters of all regions, in the same order in each. A connector's pod knows none."""
     if listed := os.environ.get("REGION_VOTERS"):
         return [Voter(ordinal, **entry | {"url": urllib.parse.urlsplit(entry["url"])})
                 for ordinal, entry in enumerate(json.loads(listed))]
-    # The read replicas of release 0.3 lack the variable.
-    urls = os.environ.get("CASTLE_ADMIN_URLS") or ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
+    urls = os.environ.get("CASTLE_ADMIN_URLS", "").replace(",", " ").split()
     found = []
-    for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls.split(","))):
+    for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls)):
         labels = str(url.hostname).split(".")
         found.append(Voter(ordinal, url, name=labels[0], host=".".join(labels[:2])))
     return found
@@ -138,8 +137,8 @@ def member_ids(status: Status) -> list[int]:
 
 
 def highest_id(status: Status) -> int:
-    """Returns the highest id that the node's cluster has used. Release 0.3 reports only the present members."""
-    return max([int(status.get("highestId", 0)), *member_ids(status)])
+    """Returns the highest id that the node's cluster has used, or 0 if the pod runs no node."""
+    return int(status.get("highestId", 0))
 
 
 def has_cluster() -> bool:

@@ -36,11 +36,11 @@ def waiting(cause: str, reason: str) -> Iterator[Status]:
     Yields the response, which the caller may change.
     """
     log(reason)
-    tls = None
-    if pod.voters()[0].url.scheme == "https":
+    tls, local = None, pod.local_voters()
+    if local and local[0].url.scheme == "https":
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-    body = {"pod": os.environ.get("POD"), "region": pod.local_voters()[0].region, "waiting": cause, "error": reason}
+    body = {"pod": os.environ.get("POD"), "region": local[0].region if local else "", "waiting": cause, "error": reason}
     with pod.serving(7081, 503, lambda: body, tls):
         yield body
 
@@ -111,7 +111,7 @@ def peers(statuses: list[Status], own: tuple[Voter, int] | None = None) -> str:
     addresses = {own[1]: own[0].peer_address} if own else {}
     others = [voter for voter in pod.voters() if not own or voter != own[0]]
     for voter in sorted(others, key=lambda voter: "id" not in statuses[voter.ordinal]):
-        number = statuses[voter.ordinal].get("id", identity.configured_ids()[voter.ordinal])
+        number = statuses[voter.ordinal].get("id", identity.FOUNDER_IDS[voter.ordinal])
         addresses.setdefault(number, voter.peer_address)
     return ",".join(f"{number}={address}" for number, address in sorted(addresses.items()))
 

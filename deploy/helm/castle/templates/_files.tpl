@@ -22,7 +22,7 @@ metrics-listen = 0.0.0.0:7089
 
 {{/* The key `voters` changes exactly when an upgrade replaces the voters' pods. */}}
 {{- define "castle.files" -}}
-{{ (.Files.Glob "files/*.{py,sh,conf}").AsConfig }}
+{{ (.Files.Glob "files/*.{py,conf}").AsConfig }}
 voters: {{ print (include "castle.voterTemplate" .) .Values.nodes.updateStrategy | sha256sum | quote }}
 {{- with .Values.genesis }}
 genesis.json: {{ ternary . (toJson .) (kindIs "string" .) | toJson }}

@@ -85,8 +85,7 @@ each set of values gets its own.
 */}}
 {{- define "castle.hookName" -}}
 {{- $ := first . -}}
-{{- $values := ternary (omit $.Values "regions") $.Values (empty $.Values.regions.voters) -}}
-{{- index . 1 }}{{ if include "castle.isOffline" $ }}-{{ print (toJson $values) $.Chart.Version | sha256sum | trunc 8 }}{{ end -}}
+{{- index . 1 }}{{ if include "castle.isOffline" $ }}-{{ print (toJson $.Values) $.Chart.Version | sha256sum | trunc 8 }}{{ end -}}
 {{- end -}}
 
 {{/* (list $ VALUES DEFAULT): the name of a service account. */}}

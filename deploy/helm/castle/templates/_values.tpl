@@ -63,8 +63,6 @@ all
   {{- include "castle.toWords" (list $v "trustedProxies") -}}
   {{- include "castle.toWords" (list $v.backup "existingExchanges") -}}
 
-  {{- /* Names that are derived from the values must not change because of an unused option. */ -}}
-  {{- range list "closed" "successor" }}{{ if not (get $v.restore .) }}{{ $_ := unset $v.restore . }}{{ end }}{{ end -}}
   {{- /* A second connector could take over with an outdated wallet, and a second exporter would repeat every event. */ -}}
   {{- if ne $v.regions.local $v.regions.primary -}}
     {{- $_ = set $v "connectors" dict -}}
