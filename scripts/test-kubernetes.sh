@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # test-kubernetes.sh [PART ...]: follows docs/operating/kubernetes.md on a real cluster, under load
 # (make test-kubernetes). The parts are the modules of Tests/Kubernetes, such as bootstrap.
+# PYTEST_ADDOPTS='-k last_release' selects only the upgrades, which are in the parts operations and kustomize.
 #
 # Only the preparation uses the network. The cluster and the tests run in namespaces with no route out.
 set -euo pipefail
@@ -12,8 +13,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/tools.sh
 
-# Release 0.3 is the last one whose manifests differ from the chart's, so the upgrades start from it.
-release=12c14f2
 work=$PWD/.build/kubernetes
 cluster=scripts/kubernetes.sh
 
@@ -84,6 +83,14 @@ build_images() {
   rm -rf "$root" "$work"/{image,old,pause}
 }
 
+# The upgrades start from the last release's own chart and manifests.
+unpack_last_release() {
+  rm -rf "$work/release"
+  mkdir -p "$work/release"
+  git archive "$release:deploy" helm kubernetes | tar -x -C "$work/release" ||
+    die "commit $release is not in this clone; run git fetch --unshallow"
+}
+
 all=(bootstrap gitops ingress operations features kustomize regions)
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=("${all[@]}")
@@ -94,6 +101,7 @@ for part in "${parts[@]}"; do
 done
 check_machine
 need_programs
+unpack_last_release
 need_last_release exctl
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 trap '"$cluster" down; rm -rf "$root"' EXIT

@@ -6,13 +6,18 @@ import re
 import subprocess
 import time
 
+import yaml
+
 from castle import ROOT, until
 
 CHART = ROOT / "deploy" / "helm" / "castle"
 VOTERS = ["castle-0", "castle-1", "castle-2"]
 # The address at which pods reach this process's loopback servers (scripts/kubernetes.sh).
 SERVERS = "10.78.0.1"
-OLD_VERSION = "0.3.0"
+# The chart and the manifests of the last release (scripts/test-kubernetes.sh).
+OLD_DEPLOY = ROOT / ".build" / "kubernetes" / "release"
+OLD_CHART = OLD_DEPLOY / "helm" / "castle"
+OLD_VERSION = yaml.safe_load((OLD_CHART / "Chart.yaml").read_text())["appVersion"]
 
 
 def attempt(*words, input=None):

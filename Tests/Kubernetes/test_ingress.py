@@ -1,13 +1,11 @@
-"""Customers behind Traefik, from the chart of release 0.4 through wrong settings to a dead worker."""
+"""Customers behind Traefik, from wrong settings to a dead worker."""
 
 import contextlib
 import http.client
-import subprocess
 import time
 
 import pytest
 
-from castle import BUILD, ROOT
 from installation import VOTERS, attempt, eventually, run
 from servers import Prometheus, Traefik
 from test_tls import Issuer
@@ -26,14 +24,8 @@ def traefik(castle):
 
 @pytest.fixture(scope="module")
 def market(castle, traefik):
-    """The traders of a release that the chart of release 0.4 has installed."""
-    archive = subprocess.run(["git", "archive", "f5d4145:deploy/helm"], cwd=ROOT, capture_output=True, check=True)
-    subprocess.run(["tar", "-x"], cwd=castle.folder, input=archive.stdout, check=True)
     castle.kubectl("create", "configmap", "brand", "--from-literal=branding.conf=name = Harbour")
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(castle, "chart", castle.folder / "castle")
-        castle.upgrade(image={"tag": run(BUILD / "exnode", "--version").split()[-1]}, ingress=INGRESS,
-                       trustedProxies=STALE, branding={"existingConfigMap": "brand"})
+    castle.upgrade(ingress=INGRESS, trustedProxies=STALE, branding={"existingConfigMap": "brand"})
     return Market(castle, f"localhost:{traefik.port}")
 
 

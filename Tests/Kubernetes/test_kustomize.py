@@ -1,4 +1,4 @@
-"""A cluster that was installed from the kustomize manifests of release 0.3 keeps its ids, and can move to Helm."""
+"""A cluster that was installed from the kustomize manifests of the last release keeps its ids, and can move to Helm."""
 
 import json
 import os
@@ -7,7 +7,7 @@ import secrets
 import pytest
 
 from castle import ROOT
-from installation import OLD_VERSION, VOTERS, eventually, reachable, run
+from installation import CHART, OLD_DEPLOY, OLD_VERSION, VOTERS, eventually, reachable
 from traders import Market
 
 MANIFESTS = ROOT / "deploy" / "kubernetes"
@@ -21,27 +21,26 @@ def restart_all(castle):
 
 @pytest.fixture(scope="module")
 def market(castle):
-    run("sh", "-c", 'git -C "$0" archive 12c14f2 deploy/kubernetes | tar -xC "$1"', ROOT, castle.folder)
     genesis = {"clusterId": "old", "assets": [{"name": name, "scale": 8} for name in ("BTC", "USDT")], "symbols": [
         {"name": "BTCUSDT", "base": "BTC", "quote": "USDT", "tickSize": "0.01", "stepSize": "0.00001"}]}
     castle.set_secret("castle", {
         "cluster.secret": secrets.token_hex(32), "admin.token": secrets.token_hex(32),
         "genesis.json": json.dumps(genesis)})
-    castle.kubectl("apply", "-k", castle.folder / "deploy" / "kubernetes" / "base")
+    castle.kubectl("apply", "-k", OLD_DEPLOY / "kubernetes" / "base")
     castle.wait_ready()
     return Market(castle)
 
 
-def test_replace_a_volume_as_the_last_release_described(castle, market):
+def test_replace_a_volume_in_the_last_release(castle, market):
     assert {status["version"] for status in castle.statuses()} == {OLD_VERSION}
     with market.trading():
-        castle.kubectl("patch", "configmap", "castle", "--patch", json.dumps({"data": {"ids": "1 4 3"}}))
         castle.lose_volumes("castle-1")
-        castle.exctl("member", "replace", 2, "--with", 4, "--wait", 180)
+        castle.wait_log("castle-1", "starts as the new node 5")
+        castle.exec("/etc/castle/join.py")
         castle.wait_ready()
 
 
-def test_applying_the_new_manifests_keeps_every_identity(castle, market):
+def test_upgrade_from_the_last_release_keeps_every_identity(castle, market):
     overlay = castle.folder / "overlay"
     overlay.mkdir()
     base, readers = (os.path.relpath(MANIFESTS / name, overlay) for name in ("base", "readers"))
@@ -49,17 +48,18 @@ def test_applying_the_new_manifests_keeps_every_identity(castle, market):
     with market.trading():
         castle.kubectl("apply", "-k", overlay)
         castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
-    assert castle.get("configmap", "castle")["data"]["ids"] == "1 2 3"
     # A container of an old pod restarts with the new scripts.
-    eventually(120, "the new scripts do not arrive", lambda: "start.py" in castle.exec(
-        "ls", "/etc/castle", pod="castle-1"))
+    scripts = sorted((CHART / "files").glob("*.py"))
+    wanted = "".join(script.read_text() for script in scripts)
+    eventually(120, "the new scripts do not arrive", lambda: wanted == castle.try_exec(
+        "cat", *(f"/etc/castle/{script.name}" for script in scripts), pod="castle-1").stdout)
     castle.try_exec("sh", "-c", "kill 1", pod="castle-1")
     eventually(60, "the container does not restart", lambda: castle.get(
         "pod", "castle-1")["status"]["containerStatuses"][0]["restartCount"] == 1)
     castle.wait_ready()
     with market.trading():
         restart_all(castle)
-    assert castle.ids() == [1, 4, 3]
+    assert castle.ids() == [1, 5, 3]
     assert OLD_VERSION not in {status["version"] for status in castle.statuses()}
 
 

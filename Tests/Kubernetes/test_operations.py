@@ -1,4 +1,4 @@
-"""The life of an installation under load, from release 0.3 to a restore."""
+"""The life of an installation under load, from the last release to a restore."""
 
 import contextlib
 import datetime
@@ -9,7 +9,7 @@ import time
 import pytest
 
 from castle import Worker
-from installation import OLD_VERSION, VOTERS, attempt, eventually, reachable, run
+from installation import OLD_CHART, OLD_VERSION, VOTERS, attempt, eventually, reachable, run
 from object_store import REGION, shipped_policy
 from servers import Prometheus
 from traders import Market
@@ -48,7 +48,9 @@ class Availability(Worker):
 
 @pytest.fixture(scope="module")
 def market(castle):
-    castle.upgrade(image={"tag": OLD_VERSION}, readers=readers(1))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(castle, "chart", OLD_CHART)
+        castle.upgrade(readers=readers(1))
     return Market(castle)
 
 
@@ -65,13 +67,13 @@ def paging_nobody(prometheus):
     assert prometheus.pages(since=start) == set()
 
 
-def test_install(castle, market, prometheus):
+def test_install_the_last_release(castle, market, prometheus):
     with market.trading():
         assert {status["version"] for status in castle.statuses()} == {OLD_VERSION}
 
 
 def test_upgrade_from_the_last_release(castle, market, store, prometheus):
-    secret, version = castle.secret(), castle.exctl("settings")["level"]
+    secret, minimum = castle.secret(), castle.exctl("settings")["newestLevel"]
     for name in ("backup", "restore"):
         key, password = store.add_user(shipped_policy(name, "venue"))
         castle.set_secret(name, {"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": password})
@@ -79,14 +81,15 @@ def test_upgrade_from_the_last_release(castle, market, store, prometheus):
               "existingSecret": "backup"}
     with paging_nobody(prometheus), market.trading():
         with Availability(castle) as availability:
-            castle.upgrade(image={"tag": ""}, backup=backup)
+            castle.upgrade(backup=backup)
         assert availability.fewest == 2
         assert OLD_VERSION not in {status["version"] for status in castle.statuses()}
         settings = castle.exctl("settings")
-        assert (castle.secret(), settings["level"]) == (secret, version)
-        # The read replica of the last release has left, and must not be in the way.
+        # The cluster raises the version only after a day, so a rollback is still possible.
+        assert (castle.secret(), settings["level"]) == (secret, minimum)
+        # An operator may raise it sooner. The read replica of the last release has left, and must not be in the way.
         castle.exctl("settings", "behaviour", settings["newestLevel"])
-        assert castle.exctl("settings")["level"] == settings["newestLevel"] > version
+        assert castle.exctl("settings")["level"] == settings["newestLevel"] > minimum
 
 
 def test_delete_the_leader(castle, market):
