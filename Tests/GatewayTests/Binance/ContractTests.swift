@@ -1,5 +1,5 @@
 // ContractTests: checks the released routes, WebSocket API methods, parameters and streams listed in
-// Tests/Releases/contract.txt. `CASTLE_CONTRACT=write` adds new routes and methods to the list.
+// Tests/Releases/contract.txt. `CASTLE_CONTRACT=write` rewrites its routes and methods.
 //
 // Not here: programs, the admin port and metrics (Tests/Releases/contract.py).
 
@@ -13,6 +13,9 @@ import Testing
   private static let list = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent()
     .deletingLastPathComponent().appendingPathComponent("Releases/contract.txt")
+
+  private static let rule =
+    "A name may go only if CHANGELOG.md gives the upgrade step. Restore it, or write that step and"
 
   /// Returns the rest of each line of the list that starts with `kind`.
   private func released(_ kind: String) throws -> [String] {
@@ -29,7 +32,8 @@ import Testing
     }
     if ProcessInfo.processInfo.environment["CASTLE_CONTRACT"] == "write" {
       let old = try String(contentsOf: Self.list, encoding: .utf8).split(separator: "\n")
-      let all = Set(old.map(String.init)).union(now.map { "\(kind) \($0)" })
+      let others = old.filter { !$0.hasPrefix(kind + " ") }.map(String.init)
+      let all = others + now.map { "\(kind) \($0)" }
       let text = all.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         .map { $0 + "\n" }.joined()
       try text.write(to: Self.list, atomically: true, encoding: .utf8)
@@ -37,7 +41,7 @@ import Testing
     let released = try released(kind)
     #expect(!released.isEmpty)
     let gone = released.filter { !now.contains($0) }
-    #expect(gone.isEmpty, "released, but missing now: \(gone.joined(separator: ", "))")
+    #expect(gone.isEmpty, "missing: \(gone). \(Self.rule) run scripts/contract.sh.")
   }
 
   @Test func `every released route and WebSocket API method accepts its parameters`() throws {
@@ -50,6 +54,6 @@ import Testing
     let released = try released("stream")
     #expect(!released.isEmpty)
     let gone = released.filter { StreamName($0) == nil }
-    #expect(gone.isEmpty, "released, and gone now: \(gone.joined(separator: ", "))")
+    #expect(gone.isEmpty, "missing: \(gone). \(Self.rule) delete its line from contract.txt.")
   }
 }
