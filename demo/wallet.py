@@ -163,7 +163,7 @@ class Wallet:
         self.tell_holdings()
 
     def pay(self, payment: dict[str, Any]) -> None:
-        """Claims, journals, reports, broadcasts and confirms a payment, in that order (docs/operating/funds.md)."""
+        """Claims, journals, reports, broadcasts and confirms a payment, in that order (connector-api.md)."""
         if payment["state"] == "approved":
             # An asset that this wallet has never held belongs to another connector.
             if not any(one["asset"] == payment["asset"] for one in self.chain.transactions()):
