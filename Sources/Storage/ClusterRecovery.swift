@@ -174,12 +174,12 @@ public struct ClusterRecovery {
   ///
   /// - Parameters:
   ///   - drawn: the time in the upper half and random bits in the lower. The incarnation and lineage derive from it.
-  ///   - mark: returns the payload of a command entry that starts the new cluster, given its lineage.
+  ///   - marks: returns the payloads of the command entries that start the new cluster, given its lineage.
   /// - Throws: `StorageError`. A retry starts over, and the old node's data is unchanged until the
   ///   switch completes.
   public func begin(
     incarnation drawn: UInt64, options: LogOptions = LogOptions(),
-    mark: (UInt64) -> [UInt8]? = { _ in nil }
+    marks: (UInt64) -> [[UInt8]] = { _ in [] }
   ) throws(StorageError) {
     let directory = source.directory
     let incarnation = NewLog.lineage(after: configuration, drawn)
@@ -197,7 +197,7 @@ public struct ClusterRecovery {
     try saveDiscarded(incarnation: ~incarnation, options: options)
     try NewLog.write(
       directory, member: member, term: newTerm, base: base, from: log, upTo: keptUpTo.index,
-      mark: mark(incarnation), options: options)
+      marks: marks(incarnation), options: options)
   }
 
   /// Calls `body` for each kept entry after `start` that the log still has, until it returns false.
@@ -238,10 +238,10 @@ enum NewLog {
   ///   - log: the log whose entries after `base` are copied, or `nil` to copy none. Configuration
   ///     entries are rewritten to list only `member`.
   ///   - last: the index of the last entry to copy, or that of `base`.
-  ///   - mark: the payload of a command entry that precedes the configuration.
+  ///   - marks: the payloads of the command entries that precede the configuration.
   static func write(
     _ directory: DataDirectory, member: Member, term: Term, base: EntryID,
-    from log: RecoveredLog?, upTo last: LogIndex, mark: [UInt8]?, options: LogOptions
+    from log: RecoveredLog?, upTo last: LogIndex, marks: [[UInt8]], options: LogOptions
   ) throws(StorageError) {
     let disk = directory.disk
     let epoch = directory.epoch + 1
@@ -259,18 +259,17 @@ enum NewLog {
       preconditionFailure("a single voter must be a valid configuration")
     }
     if let log { try copy(log, after: base, upTo: last, to: store, configuration: configuration) }
-    let first = mark.map {
-      Entry(id: EntryID(term: term, index: last.next), kind: .command, payload: $0)
+    // The marks are committed, so that the node knows its former voters before it may lead.
+    var (commit, entries) = (last, [Entry]())
+    for mark in marks {
+      commit = commit.next
+      entries.append(Entry(id: EntryID(term: term, index: commit), kind: .command, payload: mark))
     }
-    // The mark is committed, so that the node knows its former voters before it may lead.
-    let commit = first?.index ?? last
     let entry = Entry(
       id: EntryID(term: term, index: commit.next), kind: .configuration,
       payload: configuration.encoded)
     let state = HardState(term: term, vote: directory.node, commit: commit)
-    try store.write([
-      LogWrite(sequence: 0, entries: [first, entry].compactMap { $0 }, hardState: state)
-    ])
+    try store.write([LogWrite(sequence: 0, entries: entries + [entry], hardState: state)])
     try disk.syncDirectory(directory.path)
     try directory.replaceIdentity(identity, epoch: epoch)
   }

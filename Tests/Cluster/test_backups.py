@@ -18,6 +18,7 @@ from test_exctl import DONE, FAILED, USAGE, exctl, ok
 from test_history_repair import UNLIMITED, fill
 from test_recover import offline, place
 from test_repair import SMALL, segments
+from version_9 import unpack, without_random_id
 
 
 @pytest.fixture(scope="module")
@@ -190,13 +191,6 @@ def test_of_several_runs_one_saves_and_what_is_old_goes(venue, tmp_path):
     assert not list(tmp_path.rglob("turn-*"))
 
 
-def without_random_id():
-    """Returns a cluster whose id is the start of its genesis hash, as in release 0.3."""
-    cluster = Cluster(nodes=1)
-    cluster.variables = lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "9"}
-    return cluster
-
-
 def test_clusters_with_the_same_genesis_share_a_destination(tmp_path):
     backup, statuses = tmp_path / "backup", []
     for amount in ("100", "1000000"):
@@ -219,7 +213,7 @@ def test_clusters_with_the_same_genesis_share_a_destination(tmp_path):
 
 def test_a_running_backup_does_not_follow_a_cluster_that_replaces_its_own(tmp_path):
     backup, errors = tmp_path / "backup", tmp_path / "errors"
-    with without_random_id() as cluster, errors.open("w") as output:
+    with without_random_id("first") as cluster, errors.open("w") as output:
         cluster.customer("anna", USDT=100)
         run = subprocess.Popen(
             [BUILD / "exctl", "backup", "run", "--to", backup, "--log-every", "1s",
@@ -232,6 +226,7 @@ def test_a_running_backup_does_not_follow_a_cluster_that_replaces_its_own(tmp_pa
             run.send_signal(signal.SIGSTOP)
             cluster.kill(0)
             shutil.rmtree(cluster.folder / "node1")
+            unpack("second", cluster.folder / "node1")
             cluster.serve(0)
             cluster.customer("test")
             for number in range(20):
@@ -316,8 +311,8 @@ def test_a_backup_fails_while_a_dead_run_holds_the_lease_for_the_first_snapshot(
 def test_the_log_of_another_cluster_is_not_replayed(tmp_path):
     """Release 0.3 archived the log of one cluster after the snapshot of another."""
     own, foreign = tmp_path / "own", tmp_path / "foreign"
-    for backup in (own, foreign):
-        with without_random_id() as cluster:
+    for backup, name in ((own, "first"), (foreign, "second")):
+        with without_random_id(name) as cluster:
             cluster.customer("anna")
             ok(cluster, "backup", "once", "--to", str(backup))
             ok(cluster, "deposit", "anna", "USDT", "1000000", "--id", "test")
@@ -358,14 +353,14 @@ def test_a_node_keeps_the_unarchived_log_up_to_a_limit(tmp_path, limit):
 @pytest.mark.parametrize("deposits", [0, 20])
 def test_a_cluster_does_not_write_into_the_backup_of_another_with_the_same_id(tmp_path, deposits):
     """The other cluster's log is shorter than the backup, or longer."""
-    with without_random_id() as cluster:
+    with without_random_id("first") as cluster:
         customer = cluster.customer("anna", USDT=1000)
         place(customer, 5)
         ok(cluster, "backup", "once", "--to", str(tmp_path))
         place(customer, 1)
         ok(cluster, "backup", "once", "--to", str(tmp_path))
     before = files(tmp_path)
-    with without_random_id() as staging:
+    with without_random_id("second") as staging:
         staging.customer("test")
         for number in range(deposits):
             ok(staging, "deposit", "test", "USDT", "1000000", "--id", f"test{number}")
@@ -437,11 +432,11 @@ def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
             "--to-index", index, "--erased", listed, "-o", "json")
         assert code == DONE and sorted(json.loads(out)["erased"]) == erased, out + err
     # Account ids start above those of these users.
-    listed.write_text("2\r4\r", encoding="utf-16")
+    listed.write_text("2\r4\r", encoding="utf-8-sig")
     arguments = ("snapshot", "restore", backup, "--data-dir", tmp_path / "node9", "--id", 9, "--erased", listed)
     code, _, err = offline(*arguments)
     assert code == FAILED and "no user has the number 4 (line 2)" in err, err
-    listed.write_text("2\r", encoding="utf-16")
+    listed.write_text("2\r", encoding="utf-8-sig")
     code, out, err = offline(*arguments)
     assert code == DONE and "Users erased again: 2." in out, out + err
 

@@ -21,7 +21,8 @@ from test_chain_restores import findings
 from test_ethereum_restore import reconcile
 from test_exctl import DONE, exctl, ok, refused
 from test_markets import rejection
-from test_recover import FUNDS, offline, place
+from test_recover import FUNDS, begin_anew, offline, place
+from version_9 import unpack
 
 BANK = {"asset": "EUR", "network": "SEPA"}
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
@@ -185,23 +186,25 @@ def test_a_network_stays_held_while_it_has_an_asset_that_the_connector_does_not_
         assert steps(cluster) == ["access", "manual"]
 
 
-@full_only
-def test_an_older_backup_holds_the_deposits_that_wait_for_a_level(tmp_path):
-    cluster = Cluster(nodes=1)
-    with cluster.environment(lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "20"}), cluster, Custody(cluster) as custody:
-        anna = custody.account("anna")
-        custody.post("policy", depositLevel=2)
-        txid = custody.deposit(anna, 5)
-        custody.node.mine(CONFIRMATIONS)
-        deposit = custody.wait_deposit(txid, confirmations=CONFIRMATIONS)["id"]
-        custody.back_up(tmp_path / "backup")
-        custody.connector.kill()
-        custody.restore(tmp_path / "backup")
-        custody.post("people/anna@example.com/level", level=2)
-        custody.wait_deposit(txid, reason="restored")
-        assert custody.balance(anna) == 0
-        custody.post("deposits/release", id=deposit)
-        assert custody.balance(anna) == 5
+@pytest.mark.parametrize("how", ["restore", "force"])
+def test_an_older_state_holds_funds_without_options(how):
+    cluster = Restorable()
+    if how == "restore":
+        snapshot = unpack("snapshot", cluster.folder / "snapshot")
+        code, out, err = offline("snapshot", "restore", snapshot, "--data-dir", cluster.folder / "node1", "--id", 1)
+    else:
+        unpack("first", cluster.folder / "node1")
+        code, out, err = begin_anew(cluster, "--despite-quorum")
+    assert code == DONE and "Trading resumes at once, but funds are held" in out, out + err
+    with cluster:
+        assert steps(cluster) == ["access", "manual"]
+        cluster.customer("anna", USDT=100)
+        cluster.post("withdrawals/request", account="anna", asset="USDT", amount="1", address="home", id="out")
+        cluster.post("withdrawals/approve", id="out")
+        assert rejection(cluster.post, "withdrawals/reject", id="out").code == "restored"
+        # The old cluster's last entry has the index 3.
+        assert ok(cluster, "restore", "status")["lastIndex"] == 3
+        ok(cluster, "verify")
 
 
 @full_only

@@ -11,16 +11,15 @@ import Schema
 import Wire
 
 extension Exchange {
+  /// Raises an older state to the first version that can record a restore.
+  package mutating func raiseForRestore(stamp: Int64, _ events: inout EventBatch) {
+    if isAt(Behaviour.recordedRestores) { return }
+    _ = try? setBehaviour(SetBehaviour(version: Behaviour.recordedRestores), stamp, &events)
+  }
+
   /// Records that the state lacks the old cluster's entries after `lastIndex`, whose timestamp is `stamp`, and holds
   /// the funds. A repeated call keeps the first index.
-  ///
-  /// - Parameter raisesBehaviour: whether an older state is raised to the first version that can record this.
-  package mutating func beginRestore(
-    lastIndex: UInt64, stamp: Int64, raisesBehaviour: Bool = false, _ events: inout EventBatch
-  ) {
-    if raisesBehaviour, !isAt(Behaviour.recordedRestores) {
-      _ = try? setBehaviour(SetBehaviour(version: Behaviour.recordedRestores), stamp, &events)
-    }
+  package mutating func beginRestore(lastIndex: UInt64, stamp: Int64, _ events: inout EventBatch) {
     guard isAt(Behaviour.recordedRestores), !shared.restore.isPending else { return }
     var restore = shared.restore
     (restore.lastIndex, restore.lastTime, restore.isPending) = (lastIndex, stamp, true)
@@ -39,9 +38,9 @@ extension Exchange {
   package mutating func applyRestore(
     lastIndex: UInt64, stamp: Int64, mark: RestoreMark? = nil, _ events: inout EventBatch
   ) {
-    beginRestore(
-      lastIndex: lastIndex, stamp: stamp, raisesBehaviour: mark?.choices.raisesBehaviour == true,
-      &events)
+    // A stored log can have a mark without choices at an older version, where it has no effect.
+    if let mark, mark.choices != RestoreChoices() { raiseForRestore(stamp: stamp, &events) }
+    beginRestore(lastIndex: lastIndex, stamp: stamp, &events)
     guard isAt(Behaviour.recordedRestores) else {
       return funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
     }

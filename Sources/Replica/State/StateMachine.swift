@@ -392,17 +392,14 @@ public struct StateMachine: ~Copyable {
   /// erased them after the snapshot was taken.
   /// This advances the applied index without a log entry, so a new log must start after it.
   ///
-  /// - Parameter raisesBehaviour: as in `RestoreChoices`.
   /// - Returns: The users who had not been erased yet.
-  package mutating func erase(
-    again users: [UserID], raisesBehaviour: Bool = false, _ events: inout EventBatch
-  ) -> [UserID] {
+  package mutating func erase(again users: [UserID], _ events: inout EventBatch) -> [UserID] {
     let id = marker.applied
     marker.applied = EntryID(term: id.term, index: id.index.next)
     events.begin(index: id.index.next.value, stamp: marker.stamp)
+    exchange.raiseForRestore(stamp: marker.stamp, &events)
     // The old cluster has another entry at the next index, which must not count as kept.
-    exchange.beginRestore(
-      lastIndex: id.index.value, stamp: marker.stamp, raisesBehaviour: raisesBehaviour, &events)
+    exchange.beginRestore(lastIndex: id.index.value, stamp: marker.stamp, &events)
     return users.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }
   }
 

@@ -14,9 +14,6 @@ package struct RestoreChoices: Hashable, Sendable {
   package init(isClosed: Bool = false, isSuccessor: Bool = false) {
     (self.isClosed, self.isSuccessor) = (isClosed, isSuccessor)
   }
-
-  /// Whether an older state is raised to `Behaviour.recordedRestores`, without which the choices have no effect.
-  package var raisesBehaviour: Bool { isClosed || isSuccessor }
 }
 
 /// The first entry of a new cluster. Its row stays until the next mark replaces it.

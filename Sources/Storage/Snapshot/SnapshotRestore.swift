@@ -25,7 +25,7 @@ public enum SnapshotRestore {
     from snapshot: String, to path: String, node: NodeID, incarnation drawn: UInt64,
     disk: any Disk = LinuxDisk(), options: LogOptions = LogOptions(),
     advance: (String, SnapshotContents) throws -> SnapshotContents = { $1 },
-    mark: (String, UInt64) throws -> [UInt8]? = { _, _ in nil },
+    marks: (String, UInt64) throws -> [[UInt8]] = { _, _ in [] },
     describe: (String) throws -> SnapshotContents
   ) throws(StorageError) -> (contents: SnapshotContents, lineage: UInt64) {
     let manifestPath = DiskPath.join(snapshot, SnapshotStore.manifestName)
@@ -37,7 +37,7 @@ public enum SnapshotRestore {
     }
     return try restore(
       try SnapshotStore.readManifest(manifestPath, disk), to: path, node: node, incarnation: drawn,
-      disk: disk, options: options, advance: advance, mark: mark, describe: describe
+      disk: disk, options: options, advance: advance, marks: marks, describe: describe
     ) { (file, offset, count) throws(StorageError) in
       try disk.open(DiskPath.join(snapshot, file), writable: false).read(at: offset, count: count)
     }
@@ -47,8 +47,8 @@ public enum SnapshotRestore {
   ///
   /// - Parameters:
   ///   - advance: rolls the restored state forward and returns its new contents.
-  ///   - mark: returns the payload of a command entry that starts the new cluster, given the state's path and the
-  ///     new lineage.
+  ///   - marks: returns the payloads of the command entries that start the new cluster, given the state's path and
+  ///     the new lineage.
   ///   - remedy: the end of the error message for a corrupt file.
   ///   - read: returns bytes of the named file, starting at an offset.
   @discardableResult
@@ -56,7 +56,7 @@ public enum SnapshotRestore {
     _ manifest: SnapshotManifest, to path: String, node: NodeID, incarnation drawn: UInt64,
     disk: any Disk = LinuxDisk(), options: LogOptions = LogOptions(),
     advance: (String, SnapshotContents) throws -> SnapshotContents = { $1 },
-    mark: (String, UInt64) throws -> [UInt8]? = { _, _ in nil },
+    marks: (String, UInt64) throws -> [[UInt8]] = { _, _ in [] },
     describe: (String) throws -> SnapshotContents,
     remedy: String = "restore another snapshot into a new directory",
     read: (_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8]
@@ -95,10 +95,10 @@ public enum SnapshotRestore {
     // Matching checksums are not enough: the node that took the snapshot may have had a wrong
     // state.
     try install.finishFiles(describe)
-    var (contents, payload) = (manifest.contents, [UInt8]?.none)
+    var (contents, payloads) = (manifest.contents, [[UInt8]]())
     do {
       contents = try advance(install.path, contents)
-      payload = try mark(install.path, incarnation)
+      payloads = try marks(install.path, incarnation)
     } catch let error as StorageError {
       throw error
     } catch {
@@ -109,7 +109,7 @@ public enum SnapshotRestore {
     try NewLog.write(
       data, member: Member(id: node, incarnation: incarnation),
       term: Term(applied.term.value + ClusterRecovery.termStep),
-      base: applied, from: nil, upTo: applied.index, mark: payload, options: options)
+      base: applied, from: nil, upTo: applied.index, marks: payloads, options: options)
     return (contents, incarnation)
   }
 }

@@ -28,32 +28,27 @@ extension RestoreChoices {
     UInt64(truncatingIfNeeded: time(nil)) << 32 | Random.u64() >> 32 | 1
   }
 
-  /// Returns the payload of the new cluster's first entry, or `nil` for an older state that must stay readable by its
-  /// own release.
-  func mark(lineage: UInt64, after old: KeptState, withAddresses: Bool = true) -> [UInt8]? {
-    guard raisesBehaviour || old.behaviour >= Behaviour.recordedRestores else { return nil }
-    let mark = RestoreMark(
+  /// Returns the payloads of the new cluster's first entries.
+  func marks(lineage: UInt64, after old: KeptState, withAddresses: Bool = true) -> [[UInt8]] {
+    let own = RestoreMark(
       lineage: lineage, choices: self,
       formerVoters: (old.configuration?.voters ?? []).map {
         .init(id: $0.id.value, address: withAddresses ? $0.address : "")
       }, foundingID: old.foundingID)
-    return EntryPayload.encode(stamp: old.stamp, requests: [], systemEntries: [.restore(mark)])
+    // Only a mark with a choice raises an older state. This one belongs to no cluster, so its choice does nothing else.
+    let raising = RestoreMark(
+      lineage: 0, choices: RestoreChoices(isSuccessor: true), formerVoters: [],
+      foundingID: old.foundingID)
+    return (old.behaviour < Behaviour.recordedRestores ? [raising, own] : [own]).map {
+      EntryPayload.encode(stamp: old.stamp, requests: [], systemEntries: [.restore($0)])
+    }
   }
 
   /// Describes what the new cluster does with funds and customers.
-  func advice(behaviour: UInt32) -> String {
-    let needed = Behaviour.recordedRestores
-    guard raisesBehaviour || behaviour >= needed else {
-      return """
-        This state has behaviour version \(behaviour), so it reuses the lost ids and holds no withdrawals. To prevent \
-        that, repeat this command with --closed.
-        """
-    }
-    return
-      (behaviour < needed ? "The behaviour version is raised from \(behaviour) to \(needed). " : "")
-      + (isClosed
-        ? "Customers are kept out, and funds are held"
-        : "Trading resumes at once, but funds are held")
+  var advice: String {
+    (isClosed
+      ? "Customers are kept out, and funds are held"
+      : "Trading resumes at once, but funds are held")
       + " until you finish the steps that 'exctl restore status' lists."
       + (isSuccessor
         ? " Keep the old nodes in each new node's --peers, so that it can stop them." : "")

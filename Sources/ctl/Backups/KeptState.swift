@@ -8,6 +8,7 @@ import Storage
 /// The old cluster at its last kept entry.
 struct KeptState {
   var stamp: Int64 = 0
+  /// The version of the state store. The kept entries may raise it.
   var behaviour = Behaviour.first
   /// As in `RestoreMark`.
   var foundingID: UInt64 = 0
@@ -41,12 +42,7 @@ struct KeptState {
         return true
       }
       stamp = payload.stamp
-      if let mark = payload.restoreMark {
-        (behaviour, foundingID) = (max(behaviour, Behaviour.recordedRestores), mark.foundingID)
-      }
-      for request in payload.requests {
-        if case .setBehaviour(let set) = request.command { behaviour = max(behaviour, set.version) }
-      }
+      if let mark = payload.restoreMark { foundingID = mark.foundingID }
       return true
     }
   }

@@ -97,9 +97,9 @@ struct Replay: ~Copyable {
   /// Erases users who were erased after the restore point.
   ///
   /// - Returns: the users whose data was still present.
-  mutating func erase(again users: [UserID], raisesBehaviour: Bool) throws -> [UserID] {
+  mutating func erase(again users: [UserID]) throws -> [UserID] {
     try store()
-    let erased = machine.erase(again: users, raisesBehaviour: raisesBehaviour, &events)
+    let erased = machine.erase(again: users, &events)
     try store()
     return erased
   }

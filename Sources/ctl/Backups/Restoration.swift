@@ -45,11 +45,11 @@ struct Restoration {
     self.erased = erased
   }
 
-  /// Returns the function that builds the first entry from the restored state and the new lineage.
-  private static func mark(_ choices: RestoreChoices) -> (String, UInt64) throws -> [UInt8]? {
+  /// Returns the function that builds the first entries from the restored state and the new lineage.
+  private static func marks(_ choices: RestoreChoices) -> (String, UInt64) throws -> [[UInt8]] {
     { path, lineage in
       // A rehearsal must not contact the running exchange.
-      choices.mark(
+      choices.marks(
         lineage: lineage, after: try KeptState(path: path), withAddresses: choices.isSuccessor)
     }
   }
@@ -67,7 +67,7 @@ struct Restoration {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: RestoreChoices.drawLineage(),
         advance: { path, state in try finish(path, at: state) },
-        mark: Self.mark(choices), describe: StateReading.contents
+        marks: Self.marks(choices), describe: StateReading.contents
       ).lineage
     } catch {
       throw CtlFailure(error.description)
@@ -114,7 +114,7 @@ struct Restoration {
       exchange = try SnapshotRestore.restore(
         manifest, to: path, node: node, incarnation: RestoreChoices.drawLineage(),
         advance: { path, _ in try advance(path, plan, notAfter: toTime) },
-        mark: Self.mark(choices), describe: StateReading.contents, remedy: remedy, read: read
+        marks: Self.marks(choices), describe: StateReading.contents, remedy: remedy, read: read
       ).lineage
     } catch {
       throw CtlFailure(error.description)
@@ -189,7 +189,7 @@ struct Restoration {
     guard !users.isEmpty else { return contents }
     var replay = try Replay(path: path)
     try erased?.checkNumbers { replay.hasUser($0) || later.contains($0) }
-    erasedAgain = try replay.erase(again: users, raisesBehaviour: choices.raisesBehaviour)
+    erasedAgain = try replay.erase(again: users)
     return try replay.finish()
   }
 
@@ -240,7 +240,7 @@ struct Restoration {
       exchange. To replace a lost member of a running cluster, start a node with an empty data \
       directory and a new id instead, and run 'exctl member replace'.
       """)
-    lines.append(choices.advice(behaviour: restored?.behaviour ?? 0))
+    lines.append(choices.advice)
     return lines.joined(separator: "\n")
   }
 }

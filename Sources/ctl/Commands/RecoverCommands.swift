@@ -81,7 +81,7 @@ struct RecoverCommand: ParsableCommand {
       let discarded = try listDiscarded(recovery)
       let (choices, kept) = (options.choices, try KeptState(recovery))
       printPreamble(Self.plan(recovery, stamp: kept.stamp, discarded: discarded) + "\n")
-      printPreamble(choices.advice(behaviour: kept.behaviour) + "\n")
+      printPreamble(choices.advice + "\n")
       // A restart would apply the discarded entries again, so a quorum is no alternative.
       guard despiteQuorum || discarded != nil || !recovery.isQuorum else {
         throw StorageError(
@@ -96,7 +96,7 @@ struct RecoverCommand: ParsableCommand {
         throw StorageError(directory.path, "not confirmed, so nothing was changed")
       }
       try recovery.begin(incarnation: RestoreChoices.drawLineage()) {
-        choices.mark(lineage: $0, after: kept)
+        choices.marks(lineage: $0, after: kept)
       }
       let copy = discarded == nil ? nil : recovery.discardedPath
       let response = JSONValue.object([
