@@ -38,7 +38,7 @@ extension CastleClient {
 
   private var hasLease: Bool { lease.grant.map { $0.exchange == exchange } ?? false }
 
-  var leaseQuery: String { hasLeases ? "?lease=\(settings.network):\(lease.process)" : "" }
+  var leaseQuery: String { "?lease=\(settings.network):\(lease.process)" }
 
   /// Takes or keeps the lease. Throws a pause while another process has it, or if the journal must catch up.
   func holdLease() throws {
@@ -73,7 +73,6 @@ extension CastleClient {
 
   /// - Parameter hasCaughtUp: whether the journal now has the work of all other connectors.
   func requestLease(hasCaughtUp: Bool = false) throws {
-    guard hasLeases else { return }
     let time = HTTPClientRequest.now()
     let body = JSONValue.fields([
       "network": .string(settings.network), "holder": .string(holder),

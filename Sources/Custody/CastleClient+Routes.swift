@@ -190,9 +190,8 @@ extension CastleClient {
   }
 
   func isFeeBooked(_ transaction: String) throws -> Bool {
-    // Release 0.3 ignores the filter, and returns the first page of all fees.
-    try get("custody/fees", [("network", settings.network), ("txId", transaction)]).list(at: "fees")
-      .contains { $0["txId"]?.text == transaction }
+    try !get("custody/fees", [("network", settings.network), ("txId", transaction)])
+      .list(at: "fees").isEmpty
   }
 
   func allFees() throws -> [(transaction: String, amount: Units)] {
@@ -291,7 +290,7 @@ extension CastleClient {
 
   /// Returns whether a restored cluster holds the network's withdrawals.
   func isHeldByRestore() throws -> Bool {
-    try hasLeases && get("restore").list(at: "steps").contains { $0["network"] == network }
+    try get("restore").list(at: "steps").contains { $0["network"] == network }
   }
 
   /// Returns the network's assets that this connector does not serve.
@@ -339,7 +338,7 @@ extension CastleClient {
       ("network", network), ("asset", asset(name)), ("wallet", .string(holding.wallet.rawValue)),
       ("amount", .amount(rounded(holding.amount, of: name ?? settings.asset))),
       ("inFlight", .amount(holding.inFlight)), ("height", .int(height)),
-      ("address", storesAddresses ? holding.address.map { .string($0) } : nil),
+      ("address", holding.address.map { .string($0) }),
     ]
     try post(
       "custody/holdings",

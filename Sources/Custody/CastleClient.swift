@@ -11,12 +11,8 @@ import Support
 /// A client for the admin ports of one cluster.
 final class CastleClient {
   private static let seconds = 15.0
-  /// The behaviour version from which Castle stores findings.
-  private static let findingsBehaviour: Int64 = 12
-  /// The behaviour version from which Castle has leases, and holds funds after a restore.
-  private static let leasesBehaviour: Int64 = 21
-  /// The behaviour version from which a wallet's report can name its address.
-  private static let addressesBehaviour: Int64 = 22
+  /// The oldest behaviour version at which a node of this release serves.
+  private static let behaviourMin: Int64 = 23
 
   let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
@@ -27,10 +23,6 @@ final class CastleClient {
   private(set) var exchange: String?
   /// The node that is known to belong to `exchange`.
   private var verified: NodeURL?
-  /// Whether the node that was identified last stores findings.
-  private(set) var storesFindings = false
-  private(set) var hasLeases = false
-  private(set) var storesAddresses = false
   var lease = Lease()
   /// The smallest amount of each asset that Castle can store.
   var smallestAmounts: [String: Units] = [:]
@@ -102,7 +94,9 @@ final class CastleClient {
   }
 
   private func unavailable(_ errors: [String]) -> CustodyError {
-    CustodyError("no Castle node can serve: \(errors.joined(separator: "; "))", .paused(.castle))
+    var seen: Set<String> = []
+    let reasons = errors.filter { seen.insert($0).inserted }.joined(separator: "; ")
+    return CustodyError("no Castle node can serve: \(reasons)", .paused(.castle))
   }
 
   /// Returns the `exchangeId` of a node that is ready.
@@ -116,12 +110,12 @@ final class CastleClient {
     guard status.isTrue("ready"), let id = status["exchangeId"]?.text else {
       throw CustodyError("\(url) is not ready")
     }
-    guard try status.int(at: "level") >= settings.behaviourMin else {
-      throw CustodyError("\(url) is below behaviour version \(settings.behaviourMin); raise it")
+    let version = try status.int(at: "level")
+    guard version >= Self.behaviourMin else {
+      throw CustodyError(
+        "the cluster has behaviour version \(version), but excustody needs \(Self.behaviourMin); upgrade the nodes to "
+          + "\(ProductVersion.current), or run 'exctl settings behaviour \(Self.behaviourMin)'")
     }
-    storesFindings = try status.int(at: "level") >= Self.findingsBehaviour
-    hasLeases = try status.int(at: "level") >= Self.leasesBehaviour
-    storesAddresses = try status.int(at: "level") >= Self.addressesBehaviour
     return id
   }
 
@@ -131,7 +125,9 @@ final class CastleClient {
       body == nil ? "GET" : "POST", url, target: "/admin/v1/" + path, seconds: Self.seconds)
     request.caFile = settings.adminCAFile
     request.caSetting = "admin-ca-file"
-    request.headers = [("User-Agent", "excustody"), ("Authorization", "Bearer \(token)")]
+    request.headers = [
+      ("User-Agent", "excustody/" + ProductVersion.current), ("Authorization", "Bearer \(token)"),
+    ]
     if let body {
       request.headers.append(("Content-Type", "application/json"))
       request.body = body.encoded

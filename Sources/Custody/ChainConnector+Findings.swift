@@ -70,7 +70,7 @@ extension ChainConnector {
   /// Adds the operators' dismissals to the journal, and returns Castle's findings by id.
   @discardableResult
   func takeDismissals() throws -> [String: StoredFinding] {
-    let stored = castle.storesFindings ? try castle.findings() : []
+    let stored = try castle.findings()
     for finding in stored where finding.isDismissed && !journal.state.accepted.contains(finding.id)
     {
       try journal.append(.accepted(finding.id))
@@ -81,7 +81,6 @@ extension ChainConnector {
 
   /// Makes Castle's list of the network's findings equal to the open ones.
   func publishFindings() throws {
-    guard castle.storesFindings else { return }
     // A restored journal must learn again that a withdrawal may have been refunded.
     let stored = try takeDismissals()
     let refunds = [Finding.Kind.unpaid, .neverPaid].map { Finding.id($0, "") + ":" }

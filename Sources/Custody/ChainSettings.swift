@@ -34,8 +34,6 @@ struct CommonSettings {
   var pollMilliseconds: Int64
   var leaseSeconds: Int64
   var metricsAddress: NodeAddress?
-  /// The behaviour version that Castle needs. Version 8 introduced fee bumps, network fees and holdings per wallet.
-  var behaviourMin: Int64 = 8
 
   init(_ lines: inout SettingLines, pollMilliseconds standard: Int64) {
     lines.require("asset", "network", "admin-urls", "admin-token-file", "journal", "chain")

@@ -16,7 +16,7 @@ import Testing
   /// Returns a connector whose Castle has these fields in every response.
   private func connected(_ fields: String) throws -> BitcoinConnector {
     let connector = try connector([])
-    let body = #"{"ready":true,"exchangeId":"e","level":18,\#(fields)}"#
+    let body = #"{"ready":true,"exchangeId":"e","level":23,\#(fields)}"#
     connector.castle.transport = { _ in
       .success(HTTPClientResponse(status: 200, body: Array(body.utf8)))
     }

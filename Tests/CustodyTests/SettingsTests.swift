@@ -71,13 +71,32 @@ import Testing
     #expect(message.contains("rpc-url must be") && !message.contains("secret"))
   }
 
+  @Test func `a cluster below behaviour version 23 pauses the connector with one error`() throws {
+    let client = CastleClient(try settings().common, token: "token")
+    var (version, agents) = (22, Set<String?>())
+    client.transport = { request in
+      agents.insert(request.headers.first { $0.0 == "User-Agent" }?.1)
+      let body = #"{"ready":true,"level":\#(version),"exchangeId":"e"}"#
+      return .success(HTTPClientResponse(status: 200, body: Array(body.utf8)))
+    }
+    let error = #expect(throws: CustodyError.self) { try client.connect(preferring: nil) }
+    #expect(error?.kind == .paused(.castle))
+    #expect(
+      error?.description
+        == "no Castle node can serve: the cluster has behaviour version 22, but excustody needs 23; upgrade the nodes "
+        + "to \(ProductVersion.current), or run 'exctl settings behaviour 23'")
+    version = 23
+    #expect(try client.connect(preferring: nil) == "e")
+    #expect(agents == ["excustody/\(ProductVersion.current)"])
+  }
+
   @Test func `a request never fails over to a different exchange`() throws {
     let client = CastleClient(try settings().common, token: "token")
     var (exchanges, posted) = ([1: "old", 2: "restored"], [Int]())
     client.transport = { request in
       let port = request.url.port
       if request.method == "POST" { posted.append(port) }
-      let body = #"{"ready":true,"level":8,"exchangeId":"\#(exchanges[port] ?? "")"}"#
+      let body = #"{"ready":true,"level":23,"exchangeId":"\#(exchanges[port] ?? "")"}"#
       let status = request.method == "POST" && port == 1 ? 503 : 200
       return .success(HTTPClientResponse(status: status, body: Array(body.utf8)))
     }

@@ -57,7 +57,7 @@ struct EthereumSettings: ChainSettings {
     rpcURL = lines.value(
       "rpc-url", "a URL such as http://127.0.0.1:8545 (use rpc-url-file for one with a path)"
     ) {
-      $0.contains { "@?".contains($0) } ? nil : NodeURL($0)
+      NodeURL($0)
     }
     rpcURLFile = Self.secretPath("rpc-url-file", &lines)
     lines.check(
@@ -88,7 +88,7 @@ struct EthereumSettings: ChainSettings {
     lines.check(
       (1...10_000_000_000).contains(tip), "tip-min is in gwei, and must be above 0 and at most 100")
     tipMin = Self.gwei.wei(tip)
-    (common.tokenNames, common.behaviourMin) = (tokens.map(\.name), 16)
+    common.tokenNames = tokens.map(\.name)
     lines.check(
       Set(assets.map(\.name)).count == assets.count
         && Set(assets.map(\.contract)).count == assets.count,

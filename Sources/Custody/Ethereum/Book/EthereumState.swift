@@ -137,7 +137,7 @@ struct EthereumState {
       + Self.chunks(history.payments) { EthereumRecord(payments: $0) }
     let head = EthereumRecord(
       position: position, addressCount: addressCount, tokens: tokens.sorted())
-    // The journal of a Bitcoin-family chain must stay readable by release 0.4.
+    // The journal of a Bitcoin-family chain has no Ethereum records.
     var current: [JournalRecord] = head == EthereumRecord() ? [] : [.ethereum(head)]
     current += Self.chunks(accounts.map { ($0.key, $0.value) }) {
       EthereumRecord(accounts: Dictionary(uniqueKeysWithValues: $0))
