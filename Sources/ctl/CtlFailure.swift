@@ -24,7 +24,7 @@ enum ExitStatus {
 struct CtlFailure: Error, CustomStringConvertible {
   let description: String
   let code: Int32
-  /// The error code in the node's response. Nodes of release 0.1 send none.
+  /// The error code in the node's response.
   let errorCode: String?
   /// Whether a retry may succeed without operator action.
   let isTransient: Bool

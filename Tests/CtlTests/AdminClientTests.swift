@@ -102,9 +102,8 @@ import Testing
     #expect(problem(.status(502, "<html>")) == "http://node.invalid:1: unexpected HTTP status 502")
   }
 
-  @Test func `a membership change is retried by error code, or by message for release 0.1`() {
+  @Test func `a membership change is retried by error code`() {
     #expect(MemberOptions.isRetryable(CtlFailure("", errorCode: "lagging")))
-    #expect(MemberOptions.isRetryable(CtlFailure("this node does not lead; ask node 2")))
     #expect(!MemberOptions.isRetryable(CtlFailure("has no leader", errorCode: "other")))
     #expect(!MemberOptions.isRetryable(CtlFailure("no such node")))
   }

@@ -70,8 +70,7 @@ struct NodeFlags: ParsableArguments {
   @Option(
     help: """
       The maximum number of write outcomes kept for duplicate detection. Writes are paced once \
-      half are in use. Use the same value on all nodes. Below behaviour version 8, the default is \
-      400000 (default: 8000000).
+      half are in use. Use the same value on all nodes (default: 8000000).
       """)
   var outcomesMax: String?
   @Option(

@@ -59,9 +59,8 @@ struct SnapshotOptions: ParsableArguments {
   /// Returns whether `read` needs no download, or the caller's roles allow one.
   func isPermitted() throws -> Bool {
     guard snapshot == nil else { return true }
-    // Older nodes list no privileges.
-    let caller = try? cluster.client().send(.get("whoami"))
-    return caller?["privileges"]?.texts.contains("operateCluster") ?? true
+    return try cluster.client().send(.get("whoami"))["privileges"]?.texts.contains("operateCluster")
+      == true
   }
 
   private func withPlace<Value>(_ body: (String) throws -> Value) throws -> Value {

@@ -10,7 +10,7 @@
 final class BackupLease {
   /// The lifetime of a lease, in seconds. One request to an object store can take ten minutes.
   static let seconds = 900
-  /// Release 0.4 stores the start of a lease that lasts this long. A backdated time makes it agree on the expiry.
+  /// A lease file expires this long after the time that it contains, which is therefore backdated.
   private static let storedSeconds = 3600
   private static let renewalSeconds = BackupDrill.seconds ?? 60
 

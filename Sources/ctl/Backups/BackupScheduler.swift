@@ -152,28 +152,19 @@ struct BackupScheduler {
   private mutating func reportProgress() {
     guard let exchange = archive?.exchange, let archivedIndex else { return }
     nextReport = time(nil) + Self.reportSeconds
-    func report(isDetailed: Bool) -> AdminClient.Call {
-      .post("log/archived") {
-        $0.field("exchangeId", exchange)
-        $0.field("index", archivedIndex)
-        if let restorableTime { $0.field("time", restorableTime) }
-        guard isDetailed else { return }
-        if let newest {
-          $0.field("snapshotDue", Int64(newest.seconds + intervalSeconds) * 1_000_000)
-        }
-        if let damage = damages.first { $0.field("damage", damage) }
+    let report = AdminClient.Call.post("log/archived") {
+      $0.field("exchangeId", exchange)
+      $0.field("index", archivedIndex)
+      if let restorableTime { $0.field("time", restorableTime) }
+      if let newest {
+        $0.field("snapshotDue", Int64(newest.seconds + intervalSeconds) * 1_000_000)
       }
+      if let damage = damages.first { $0.field("damage", damage) }
     }
     var client = client
     client.seconds = min(client.seconds, 2)
-    // A node that misses a report only keeps more log. Release 0.4 rejects the details, and 0.3 has no such route.
-    for url in client.urls {
-      guard
-        case .failure(let error) = client.query(report(isDetailed: true), at: url, connecting: 1),
-        !error.isTransient
-      else { continue }
-      _ = client.query(report(isDetailed: false), at: url, connecting: 1)
-    }
+    // A node that misses a report only keeps more log.
+    for url in client.urls { _ = client.query(report, at: url, connecting: 1) }
   }
 
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.

@@ -9,7 +9,7 @@ struct CorrectCommand: ParsableCommand {
     abstract: "Correct a misbooked or recalled deposit, or compensate an erroneous trade.",
     discussion: """
       The original record stays as it is, and its corrections together cannot exceed its amount. No balance goes \
-      below zero: if the customer has spent the funds, let the fee account pay the rest. Requires behaviour version 22.
+      below zero: if the customer has spent the funds, let the fee account pay the rest.
       """)
   @Argument(
     help:

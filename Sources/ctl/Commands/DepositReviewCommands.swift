@@ -59,7 +59,7 @@ extension DepositCommand {
   struct Discard: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "discard", abstract: "Forget a held deposit that is not on the chain.",
-      discussion: "If a connector reports it again, it is held again (from behaviour version 12).")
+      discussion: "If a connector reports it again, it is held again.")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("discard") }
   }

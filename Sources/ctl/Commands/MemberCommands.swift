@@ -112,17 +112,8 @@ struct MemberOptions: ParsableArguments {
 extension MemberOptions {
   /// Returns whether the rejection is transient.
   static func isRetryable(_ failure: CtlFailure) -> Bool {
-    if let code = failure.errorCode {
-      return [
-        "notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging",
-      ].contains(code)
-    }
-    // Nodes of release 0.1 send no error code, so match their messages.
-    return [
-      "does not lead", "has no leader", "about to hand over", "has not committed in its term yet",
-      "has not been heard from", "wait until it has caught up",
-    ]
-    .contains { failure.description.contains($0) }
+    ["notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging"]
+      .contains(failure.errorCode)
   }
 }
 

@@ -109,11 +109,11 @@ struct SymbolCommand: ParsableCommand {
     @Option(help: "The maximum open orders per account. Default: 200.") var maxOpenOrders: UInt32?
     @Option(help: "The maker fee, written as 0.001 or 0.1%. Default: 0.001.") var makerFee: String?
     @Option(help: "The taker fee, written as 0.001 or 0.1%. Default: 0.001.") var takerFee: String?
-    @Flag(help: "Accept no orders until 'exctl symbol resume'. Requires behaviour version 7.")
+    @Flag(help: "Accept no orders until 'exctl symbol resume'.")
     var halted = false
     @Option(
       help:
-        "Open with a call auction of this duration, such as 10min. Requires behaviour version 17.",
+        "Open with a call auction of this duration, such as 10min.",
       transform: Period.parse
     )
     var auction: Period?

@@ -10,7 +10,7 @@ extension SymbolCommand {
       commandName: "auction", abstract: "Open or reopen a market with a call auction.",
       discussion: """
         The call collects limit orders and then executes them at one price. It replaces a running or \
-        planned call, and 'exctl symbol halt' cancels it. Requires behaviour version 17.
+        planned call, and 'exctl symbol halt' cancels it.
         """)
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @Option(
@@ -34,8 +34,7 @@ extension SymbolCommand {
   struct Delist: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "delist",
-      abstract: "Close a market and expire its open orders, now or at a set time.",
-      discussion: "--at and --cancel require behaviour version 17.")
+      abstract: "Close a market and expire its open orders, now or at a set time.")
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @Option(help: "Announce the delisting for this time (UTC), such as 2030-06-02T12:00.") var at:
       String?

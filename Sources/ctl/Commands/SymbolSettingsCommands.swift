@@ -42,7 +42,7 @@ extension SymbolCommand {
       discussion: """
         Sets the anchor price, a volatility band of 5% around it, the default self-trade prevention mode \
         EXPIRE_MAKER, and limits of 25 stop orders, 10 icebergs and 25 order lists per account. A band, mode or \
-        limit that the market already has is kept. Requires behaviour version 20.
+        limit that the market already has is kept.
         """)
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @Option(
@@ -108,13 +108,12 @@ extension SymbolCommand {
           if isDryRun { w.field("dryRun", true) }
         }
       }
-      // Older nodes reject the preview. Any other error recurs in the change itself.
-      if !dryRun, !yes, Terminal.isInteractive,
-        let preview = try? cluster.client().send(call(isDryRun: true)),
-        let outside = preview["outside"]?.integer, outside > 0
-      {
-        try confirmOrFail(
-          "\(outside) of \(preview.cell("openOrders")) open orders fall outside the new filters")
+      if !dryRun, !yes, Terminal.isInteractive {
+        let preview = try cluster.client().send(call(isDryRun: true))
+        if let outside = preview["outside"]?.integer, outside > 0 {
+          try confirmOrFail(
+            "\(outside) of \(preview.cell("openOrders")) open orders fall outside the new filters")
+        }
       }
       try cluster.show(call(isDryRun: dryRun))
     }
