@@ -126,10 +126,10 @@ let package = Package(
     module("CastleEngine", ["Engine", "Schema"]),
     module("Match", ["Engine", "CMatch"]),
     module("Replica", ["Raft", "Engine", "Schema", "Wire"]),
-    module("Disk", ["Wire", "CLinux"]),
+    module("Disk", ["Support", "Wire", "CLinux"]),
     module("Storage", ["Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
     module("Reserves", ["Schema", "Wire"]),
-    module("Remote", ["Support", "Wire", "CCurl"]),
+    module("Remote", ["Disk", "Support", "Wire", "CCurl"]),
     module(
       "Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "CPCRE2"]),
     module("BinanceAPI", ["Gateway", "Reserves", "Market", "Schema", "Support", "Wire"]),
@@ -178,7 +178,7 @@ let package = Package(
     tests(
       "Replica",
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
-    tests("Disk", ["Disk", "Wire", "TestSupport"]),
+    tests("Disk", ["Disk", "Support", "Wire", "TestSupport"]),
     tests("Storage", ["Storage", "Disk", "Raft", "Wire", "TestSupport", "DiskSupport"]),
     tests("Remote", ["Remote", "Support", "Wire"]),
     tests(

@@ -6,10 +6,13 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <sys/statfs.h>
 #include <time.h>
 
 int cl_eventfd(void) { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); }
+
+int cl_memory_file(void) { return memfd_create("castle", MFD_CLOEXEC); }
 
 void cl_name_thread(const char *name) {
     pthread_setname_np(pthread_self(), name);

@@ -8,20 +8,21 @@ import Support
 enum InputFile {
   private static let bytesMax = 1 << 20
 
-  static func bytes(_ path: String, what: String) throws -> [UInt8] {
-    try contents(path, what: what).bytes
+  static func text(_ path: String, what: String) throws -> PlainText {
+    try decoded(try contents(path, what: what).bytes, path, what)
   }
 
-  static func text(_ path: String, what: String) throws -> PlainText {
-    try decoded(try bytes(path, what: what), path, what)
+  /// Returns a PSBT in Base64. Hardware wallets save the binary form.
+  static func psbt(_ path: String) throws -> String {
+    let bytes = try contents(path, what: "the PSBT").bytes
+    if bytes.starts(with: Array("psbt".utf8) + [0xFF]) { return Base64.encode(bytes) }
+    return try decoded(bytes, path, "the PSBT").lines.map { PlainText.trimmed($0) }.joined()
   }
 
   /// Returns the first line of a file that only its owner and group can read.
   static func secret(_ path: String, what: String) throws -> String {
-    let text = try secretText(path, what: what)
-    guard let line = try? text.firstNonBlankLine(), !line.isEmpty else {
-      throw CustodyError("\(what) \(path) is empty or not valid UTF-8")
-    }
+    let line = try secretText(path, what: what).firstNonBlankLine
+    guard !line.isEmpty else { throw CustodyError("\(what) \(path) is empty") }
     return line
   }
 
@@ -36,9 +37,9 @@ enum InputFile {
   private static func decoded(_ bytes: [UInt8], _ path: String, _ what: String) throws -> PlainText
   {
     do {
-      return try PlainText(bytes)
+      return try PlainText(file: bytes)
     } catch {
-      throw CustodyError("\(what) \(path), \(error)")
+      throw CustodyError("\(what) \(path) \(error)")
     }
   }
 

@@ -38,6 +38,6 @@ public struct FileContents: Sendable {
     }
   }
 
-  /// The bytes as UTF-8 text. Invalid sequences are replaced.
+  /// The bytes of a file that the kernel or a program wrote, as text. Use `PlainText(file:)` for a user's file.
   public var text: String { String(decoding: bytes, as: UTF8.self) }
 }

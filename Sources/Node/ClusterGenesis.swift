@@ -59,8 +59,9 @@ struct ClusterGenesis {
     _ path: String
   ) throws -> (path: String, contents: Genesis.Contents, hash: [UInt8]) {
     let bytes = try SmallFile.read(path, what: "genesis file")
+    let text = try SmallFile.decoded(bytes, path, "genesis file")
     do throws(GenesisError) {
-      return (path, try Genesis.read(bytes), SHA256.of(bytes))
+      return (path, try Genesis.read(text.bytes), SHA256.of(bytes))
     } catch {
       throw SettingError("\(path): \(error)")
     }

@@ -110,15 +110,11 @@ struct ClusterOptions: ParsableArguments {
   }
 
   static func token(_ file: String) throws(CtlFailure) -> String {
-    let bytes = try smallFile(file, what: "admin token file", bytesMax: 4096)
-    do throws(PlainText.Failure) {
-      let token = try PlainText(bytes).firstNonBlankLine()
-      guard !token.isEmpty, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-        throw PlainText.Failure(line: 1, "expected a token of printable ASCII characters")
-      }
-      return token
-    } catch {
-      throw CtlFailure("invalid admin token file \(file), \(error)")
+    let token = try smallText(file, what: "admin token file", bytesMax: 4096).firstNonBlankLine
+    guard !token.isEmpty, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+      throw CtlFailure(
+        "invalid admin token file \(file), line 1: expected a token of printable ASCII characters")
     }
+    return token
   }
 }

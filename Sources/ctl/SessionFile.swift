@@ -6,6 +6,7 @@
 
 import Gateway
 import Glibc
+import Support
 
 struct SessionFile {
   let path: String
@@ -14,8 +15,9 @@ struct SessionFile {
   init(_ path: String) throws(CtlFailure) {
     self.path = path
     guard access(path, F_OK) == 0 else { return }
-    let bytes = try smallFile(path, what: "session file", bytesMax: 4096)
-    let text = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+    let text = try smallText(path, what: "session file", bytesMax: 4096).lines.flatMap {
+      $0.split(whereSeparator: \.isWhitespace)
+    }
     guard text.isEmpty || (text.count == 1 && SessionToken(text[0]) != nil) else {
       throw CtlFailure(
         """

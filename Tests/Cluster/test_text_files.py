@@ -81,8 +81,8 @@ def test_comments_capitals_and_underscores_in_a_configuration_file(single, tmp_p
 @pytest.mark.parametrize("old, new, expected", [
     (b"log-level = info", b"log-level: info", "node.conf line 8: expected 'key = value'"),
     (b"log-level", b"log-levels", "node.conf line 8: unknown setting 'log-levels'"),
-    (b"= info", b"= inf\xf3", "node.conf line 8: invalid UTF-8"),
-    (b"= info", b"= in\0fo", "node.conf, line 8: found a NUL byte"),
+    (b"= info", b"= inf\xf3", "node.conf is not valid UTF-8; save it as UTF-8"),
+    (b"= info", b"= in\0fo", "node.conf contains NUL characters; save it as UTF-8"),
     (b"log-level = info", b"LOG_LEVEL = info\r\nlog-level = info", "node.conf line 9: 'log-level' is given twice"),
 ])
 def test_a_wrong_line_is_named(single, tmp_path, old, new, expected):
@@ -90,9 +90,26 @@ def test_a_wrong_line_is_named(single, tmp_path, old, new, expected):
     assert code == 1 and one_line(text) and expected in text, text
 
 
-def test_characters_of_an_old_code_page_may_stand_in_a_comment(single, tmp_path):
-    code, text = start(tmp_path, b"# Zw\xf6lf\n" + settings(single).encode())
-    assert code == 1 and "cannot open the admin port" in text, text
+@pytest.mark.parametrize("encoding", ["latin-1", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("command", [
+    "exnode --config {}", "exctl genesis {}", "exctl audit verify {}", "excustody run --config {}",
+    "exctl status --admin-urls {admin} --admin-token-file {}",
+    "exbench load --urls {admin} --admin-urls {admin} --admin-token-file {}"])
+def test_a_file_in_another_encoding_is_named_with_the_remedy(single, tmp_path, command, encoding):
+    path = tmp_path / "saved"
+    path.write_text("# Zwölf\n", encoding=encoding)
+    program, *arguments = (word.format(path, admin=f"127.0.0.1:{single.admin_ports[0]}") for word in command.split())
+    code, text = run([BUILD / program, *arguments])
+    assert code == 1 and one_line(text) and str(path) in text and "save it as UTF-8" in text, text
+
+
+@pytest.mark.parametrize("form", ["mark", "utf16"])
+def test_a_file_may_be_a_pipe(single, form):
+    done = subprocess.run(
+        [BUILD / "exctl", "status", "--admin-token-file", "/dev/stdin",
+         "--admin-urls", f"http://127.0.0.1:{single.admin_ports[0]}"],
+        input=FORMS[form](single.token + "\n"), capture_output=True, timeout=20)
+    assert done.returncode == 0, done.stderr
 
 
 def test_a_token_file_in_any_form_is_the_same_token(single):

@@ -1,5 +1,6 @@
 // ArgumentTests: the values that operators type, and the errors for invalid ones.
 
+import Support
 import Testing
 
 @testable import exctl
@@ -103,7 +104,7 @@ import Testing
   }
 
   @Test func `an argument cannot change the path or query of a request`() throws {
-    #expect(escaped("a+b@c/?&=é").uppercased() == "A%2BB%40C%2F%3F%26%3D%C3%A9")
+    #expect(percentEncoded(component: "a+b@c/?&=é".utf8) == "a%2Bb%40c%2F%3F%26%3D%C3%A9")
     #expect(try pathPart("desk-1.a_b") == "desk-1.a_b")
     for text in ["", "a/b", "a?b", "a b", "é", String(repeating: "a", count: 65)] {
       #expect(message { try pathPart(text) }.contains("is not a valid name"))

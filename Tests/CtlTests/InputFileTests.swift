@@ -49,17 +49,26 @@ import Testing
   }
 
   @Test(arguments: ["\n", "\r\n", "\r"], ["", "\u{FEFF}"])
-  func `lines are the same in every encoding`(ending: String, mark: String) throws {
+  func `lines are the same with every ending, and with a byte-order mark`(
+    ending: String, mark: String
+  ) throws {
     let text = mark + ["12", "", "Straße 😀", "last"].joined(separator: ending)
-    let little = text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
-    let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
-    for (index, bytes) in [Array(text.utf8), little, big].enumerated() {
-      var lines: [String] = []
-      try Lines.each(of: directory.write("lines\(index)", bytes)) {
-        lines.append("\($1): \(String(decoding: $0, as: UTF8.self))")
-      }
-      #expect(lines == ["1: 12", "3: Straße 😀", "4: last"], "encoding \(index)")
+    var lines: [String] = []
+    try Lines.each(of: directory.write("lines", text.utf8)) {
+      lines.append("\($1): \(String(decoding: $0, as: UTF8.self))")
     }
+    #expect(lines == ["1: 12", "3: Straße 😀", "4: last"])
+  }
+
+  @Test(arguments: [[0xFF, 0xFE, 0x32, 0], [0x32, 0], [0, 0x32], [0x32, 0xA0]] as [[UInt8]])
+  func `a list of erased users must be UTF-8`(bytes: [UInt8]) throws {
+    let path = try directory.write("list", bytes)
+    let error = message { try ErasedUsers(file: path) }
+    #expect(error.hasPrefix("\(path), line 1, ") && error.hasSuffix("; save it as UTF-8"))
+  }
+
+  @Test func `an endless line is not read to its end`() {
+    #expect(message { try ErasedUsers(file: "/dev/zero") }.contains("line 1 is longer than"))
   }
 
   @Test func `only a typed number must belong to a user`() throws {

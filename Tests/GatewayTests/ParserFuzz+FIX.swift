@@ -4,6 +4,7 @@
 
 import Market
 import Schema
+import Support
 import Wire
 
 @testable import FIX

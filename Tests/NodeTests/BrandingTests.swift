@@ -25,6 +25,14 @@ import Testing
     return string(site?.response(to: head, path: path)?.body ?? [])
   }
 
+  @Test func `a message file in Latin-1 is an error that names it`() throws {
+    let folder = TemporaryDirectory()
+    let path = try folder.write("messages-de.json", utf8(#"{"a": "B"#) + [0xF6] + utf8(#"rse"}"#))
+    let errors = try parseSettings("branding-dir = \(folder.path)").web.branding.errors
+    #expect(errors.count == 1)
+    #expect("\(errors)".contains("\(path) is not valid UTF-8; save it as UTF-8"))
+  }
+
   @Test func `an overlong key in a message file is not copied for each key below it`() throws {
     let key = String(repeating: "k", count: 1000)
     let web = try settings(["messages-de.json": #"{"\#(key)": {"a": "1", "b": "2", "c": "3"}}"#])

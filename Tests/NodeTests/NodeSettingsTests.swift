@@ -135,15 +135,6 @@ import Testing
     #expect(try SmallFile.readToken(path, what: "token") == utf8("0123456789abcdef"))
   }
 
-  @Test func `a secret is also read as older versions read it`() throws {
-    let secret = "0123456789abcdef"
-    let plain = try folder.write("plain", utf8(secret + "\n"))
-    #expect(try SmallFile.readSecret(plain, what: "secret") == [utf8(secret)])
-    let marked = try folder.write("marked", utf8("\u{FEFF}" + secret))
-    let both = [utf8(secret), utf8("\u{FEFF}" + secret)]
-    #expect(try SmallFile.readSecret(marked, what: "secret") == both)
-  }
-
   @Test func `a secret that is short or readable by others is rejected`() throws {
     let short = try folder.write("short", utf8("0123456789abcde"))
     let tooShort = errorMessage { try SmallFile.readSecret(short, what: "secret") }

@@ -36,8 +36,19 @@ import Wire
         "https://a:1", "https://b:443", "https://[::1]:443", "http://c:2",
       ])
     #expect(urls?.map(\.isSecure) == [true, true, true, false])
-    for text in ["https://", "https://a/b", "https://a:", "https://::1", "https://a:0"] {
+    for text in [
+      "https://", "https://a/b", "https://a:", "https://::1", "https://a:0",
+      "https://a:99999999999999999999", "https://u@a", "https://a?", "https://a#", "ftp://a:1",
+    ] {
       #expect(NodeURL(text) == nil)
+    }
+  }
+
+  @Test func `the target of a URL stays as typed`() {
+    let parts = NodeURL.split("HTTP://a?ids[]=1|%zz")
+    #expect(parts?.server == NodeURL(host: "a", port: 80) && parts?.target == "/?ids[]=1|%zz")
+    for text in ["a:1/b", "https://u:1/p@a", "https://a/#b", "https://a/b c", "https://ä/"] {
+      #expect(NodeURL.split(text) == nil, "\(text)")
     }
   }
 

@@ -1,4 +1,4 @@
-// PlainTextTests: decoding the encodings that editors save, and rejecting binary files.
+// PlainTextTests: line endings, bytes that are not text, and settings lines.
 
 import Support
 import Testing
@@ -7,13 +7,6 @@ import Wire
 @Suite struct PlainTextTests {
   static let clean = "id = 1\n\n# zwölf\ndata-dir = node1\n"
 
-  private static func utf16(_ text: String, high: Int) -> [UInt8] {
-    text.utf16.flatMap { unit in
-      let pair = [UInt8(truncatingIfNeeded: unit), UInt8(truncatingIfNeeded: unit >> 8)]
-      return high == 1 ? pair : pair.reversed()
-    }
-  }
-
   private static func ends(_ end: String) -> String {
     clean.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: end)
   }
@@ -21,56 +14,37 @@ import Wire
   static let forms: [(name: String, bytes: [UInt8])] = [
     ("UTF-8", Array(clean.utf8)),
     ("UTF-8 with a mark", [0xEF, 0xBB, 0xBF] + Array(clean.utf8)),
-    ("UTF-16, low byte first", [0xFF, 0xFE] + utf16(clean, high: 1)),
-    ("UTF-16, high byte first", [0xFE, 0xFF] + utf16(clean, high: 0)),
     ("Windows", Array(ends("\r\n").utf8)),
     ("old Macintosh", Array(ends("\r").utf8)),
     ("mixed", Array("id = 1\r\n\r# zwölf\ndata-dir = node1\r\n".utf8)),
-    ("UTF-16 of Windows", [0xFF, 0xFE] + utf16(ends("\r\n"), high: 1)),
   ]
 
   @Test(arguments: forms.indices)
-  func `decodes the same text from every encoding`(form: Int) throws {
+  func `a byte-order mark and line endings do not change the text`(form: Int) throws {
     let text = try PlainText(Self.forms[form].bytes)
     #expect(text.bytes == Array(Self.clean.utf8), "\(Self.forms[form].name)")
     #expect(text.lines == ["id = 1", "", "# zwölf", "data-dir = node1", ""])
   }
 
-  @Test func `detects UTF-16 without a byte order mark by its NUL bytes`() throws {
-    for high in 0...1 {
-      #expect(try PlainText(Self.utf16("secret\r\n", high: high)).bytes == Array("secret\n".utf8))
-    }
-  }
-
   /// Returns the reason that the bytes are rejected as text or as settings lines.
   private func failure(_ bytes: [UInt8]) -> String? {
-    do throws(PlainText.Failure) {
+    do {
       _ = try SettingLine.all(in: PlainText(bytes))
       return nil
     } catch {
-      return error.description
+      return "\(error)"
     }
   }
 
-  @Test func `rejects binary data with the line number`() {
-    #expect(
-      failure(Array("#\r\rb".utf8) + [0]) == "line 3: found a NUL byte: this is not a text file")
-    #expect(failure([0xFF, 0xFE, 0x41])?.hasPrefix("line 1: truncated or invalid UTF-16") == true)
-    #expect(failure([0x7F, 0x45, 0x4C, 0x46, 0, 0, 1])?.contains("not a text file") == true)
+  @Test func `rejects NUL characters and invalid UTF-8, even in a comment`() {
+    #expect(failure(Array("#\r\rb".utf8) + [0]) == "contains NUL characters; save it as UTF-8")
+    #expect(failure(Array("# caf".utf8) + [0xE9]) == "is not valid UTF-8; save it as UTF-8")
     #expect(failure([]) == nil)
-  }
-
-  @Test func `allows legacy code page characters only in comments`() throws {
-    let cafe = Array("caf".utf8) + [0xE9]
-    let reason = "line 2: invalid UTF-8: save the file as UTF-8"
-    #expect(failure(Array("# ".utf8) + cafe + Array("\r\na = 1 # ".utf8) + cafe) == nil)
-    #expect(failure(Array("a = 1\r\nb = ".utf8) + cafe + [0x0A]) == reason)
-    #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstNonBlankLine() }
   }
 
   @Test func `the first words come from the first non-blank line`() throws {
     func words(_ text: String) throws -> String {
-      try PlainText(Array(text.utf8)).firstNonBlankLine()
+      try PlainText(Array(text.utf8)).firstNonBlankLine
     }
     #expect(try words("\u{FEFF}\n \u{A0}\r\n\t two words \u{202F}\nmore") == "two words")
     #expect(try words(" \n\u{200B}\n") == "")

@@ -17,13 +17,13 @@ import Testing
     "CastleEngine": ["Engine", "Schema"],
     "Match": ["Engine", "CMatch"],
     "Replica": ["Raft", "Engine", "Schema", "Wire"],
-    "Disk": ["Wire", "CLinux", "Glibc", "Synchronization"],
+    "Disk": ["Support", "Wire", "CLinux", "Glibc", "Synchronization"],
     "Reserves": ["Schema", "Wire"],
     "Storage": [
       "Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc",
       "Synchronization",
     ],
-    "Remote": ["Support", "Wire", "CCurl", "Glibc", "Synchronization"],
+    "Remote": ["Disk", "Support", "Wire", "CCurl", "Glibc", "Synchronization"],
     "Simulator": ["Replica", "Storage", "Disk", "Raft", "Engine", "Schema", "Wire", "Glibc"],
     "exsim": ["Simulator", "Glibc"],
     "Gateway": [
@@ -60,6 +60,11 @@ import Testing
     ],
   ]
 
+  /// The modules that must not import FoundationEssentials, because they are deterministic or part of the libraries.
+  static let withoutFoundation: Set<String> = [
+    "Wire", "Schema", "Raft", "Engine", "Market", "Replica", "CastleEngine", "Match",
+  ]
+
   @Test func `each module has only allowed imports`() {
     var violations: [String] = []
     for file in Source.files([".swift"], under: "Sources") {
@@ -73,6 +78,9 @@ import Testing
           continue
         }
         let imported = words.last.map { $0.split(separator: ".")[0] } ?? ""
+        if imported == "FoundationEssentials", !Self.withoutFoundation.contains(file.module) {
+          continue
+        }
         if !allowed.contains(String(imported)) {
           violations.append("\(file):\(number + 1): \(file.module) may not import \(imported)")
         }

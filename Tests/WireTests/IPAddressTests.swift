@@ -1,4 +1,4 @@
-// IPAddressTests: IPv4 and IPv6 addresses and ranges in their common notations, and Base64.
+// IPAddressTests: IPv4 and IPv6 addresses and ranges in their common notations.
 
 import TestSupport
 import Testing
@@ -45,23 +45,6 @@ import Wire
     }
     for wrong in ["1.2.3.4/33", "1.2.3.4/", "1.2.3.4/-1", "::/129", "1.2.3.4/8/8", "/8", "::/0x1"] {
       #expect(AddressRange(wrong) == nil, "\(wrong)")
-    }
-  }
-
-  @Test func `Base64 round-trips and rejects non-canonical text`() {
-    for (text, code) in [
-      ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy"),
-    ] {
-      #expect(Base64.encode(Array(text.utf8)) == code)
-      #expect(Base64.decode(code.utf8) == Array(text.utf8))
-    }
-    for length in 0..<70 {
-      let bytes = (0..<length).map { UInt8(truncatingIfNeeded: $0 &* 89 &+ length) }
-      #expect(Base64.decode(Base64.encode(bytes).utf8) == bytes)
-    }
-    #expect(Base64.decode("Zm\r\n9v YmE".utf8) == Array("fooba".utf8))
-    for wrong in ["Z", "Zh==", "Zg=", "Zg===", "Zg==Zg==", "Zm9=v", "Zm9-", "Zm9v="] {
-      #expect(Base64.decode(wrong.utf8) == nil, "\(wrong)")
     }
   }
 }

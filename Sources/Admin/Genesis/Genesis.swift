@@ -93,18 +93,14 @@ public enum Genesis {
     }
   }
 
-  /// Parses a genesis file. Rejects unknown fields, duplicate names and references to unknown
+  /// Parses a genesis in UTF-8. Rejects unknown fields, duplicate names and references to unknown
   /// assets.
   public static func read(_ file: [UInt8]) throws(GenesisError) -> Contents {
     let strict: [UInt8]
-    do throws(PlainText.Failure) {
+    do throws(PlainText.Undecodable) {
       strict = RelaxedJSON.removed(from: try PlainText(file))
-      let lines = strict.split(separator: 0x0A, omittingEmptySubsequences: false)
-      for (index, line) in lines.enumerated() {
-        try PlainText.check(String(decoding: line, as: UTF8.self), line: index + 1)
-      }
     } catch {
-      throw GenesisError(error.description)
+      throw GenesisError("the text \(error)")
     }
     do throws(AdminFailure) {
       return try read(withPlainReferences(try json(strict)))

@@ -1,6 +1,7 @@
 // TargetOptions: the flags that tell an exbench command which nodes to use or start.
 
 import ArgumentParser
+import Disk
 import Glibc
 import NIOPosix
 import Support
@@ -54,10 +55,8 @@ struct TargetOptions: ParsableArguments {
       let bytes = readFile(file)
     else { throw BenchError("no readable admin token file; pass --admin-token-file") }
     let token: String
-    do throws(PlainText.Failure) {
-      token = try PlainText(bytes).firstNonBlankLine()
-    } catch {
-      throw BenchError("invalid admin token file \(file), \(error)")
+    do { token = try PlainText(file: bytes).firstNonBlankLine } catch {
+      throw BenchError("the admin token file \(file) \(error)")
     }
     let cluster = Cluster(
       clients: clients, admins: admins, token: token, spawned: nil, group: group)

@@ -52,7 +52,11 @@ struct SeedDemoCommand: ParsableCommand {
   private func readGenesis() throws -> Genesis.Contents {
     guard let genesis else { return try Genesis.read(Genesis.standard) }
     guard let bytes = readFile(genesis) else { throw BenchError("cannot read \(genesis)") }
-    let contents = try Genesis.read(bytes)
+    let text: PlainText
+    do { text = try PlainText(file: bytes) } catch {
+      throw BenchError("the genesis file \(genesis) \(error)")
+    }
+    let contents = try Genesis.read(text.bytes)
     // A node checks this only while its directory is empty.
     if let mistake = contents.likelyMistake { throw mistake }
     return contents

@@ -9,6 +9,9 @@
 /// Opens a non-blocking, close-on-exec eventfd with the counter 0. Returns -1 and sets errno on failure.
 int cl_eventfd(void);
 
+/// Creates an empty, close-on-exec file in memory. Returns -1 and sets errno on failure.
+int cl_memory_file(void);
+
 /// Names the calling thread (at most 15 bytes), for top, core files and crash reports.
 void cl_name_thread(const char *name);
 

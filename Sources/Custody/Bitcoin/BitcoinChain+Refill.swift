@@ -37,12 +37,9 @@ extension BitcoinChain {
 
   /// Broadcasts a signed refill, and returns its id. Throws unless it pays only the cold wallet and the hot wallet's
   /// change addresses.
-  func sendRefill(_ signed: [UInt8]) throws -> String {
-    // Hardware wallets save the binary form, and the node expects base64.
-    let isBinary = signed.starts(with: Array("psbt".utf8) + [0xFF])
-    let text = isBinary ? nil : try? PlainText(signed).lines.map { PlainText.trimmed($0) }.joined()
+  func sendRefill(_ psbt: String) throws -> String {
     let final = try unless(BitcoinRPC.Code.undecodable) {
-      try rpc.call("finalizepsbt", .string(text ?? Base64.encode(signed)))
+      try rpc.call("finalizepsbt", .string(psbt))
     }
     guard let final else {
       throw CustodyError("the file is not a complete PSBT; save it again from the signer")

@@ -58,7 +58,7 @@ struct BitcoinSettings: ChainSettings {
     }
     rpcURL =
       lines.value("rpc-url", "a URL such as http://127.0.0.1:8332") {
-        $0.contains("@") ? nil : NodeURL($0)
+        NodeURL($0)
       } ?? NodeURL(host: "", port: 0)
     rpcCookieFile = lines.path("rpc-cookie-file") ?? ""
     hotWallet = lines.text("hot-wallet") ?? "hot"

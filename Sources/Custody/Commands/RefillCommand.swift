@@ -54,8 +54,8 @@ struct RefillCommand: ParsableCommand {
     @OptionGroup var options: ConfigOption
 
     func run() throws {
-      let bytes = try InputFile.bytes(file, what: "the PSBT")
-      writeLine(try RefillCommand.connect(options).chain.sendRefill(bytes))
+      let psbt = try InputFile.psbt(file)
+      writeLine(try RefillCommand.connect(options).chain.sendRefill(psbt))
     }
   }
 

@@ -16,23 +16,15 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
 
   /// Parses `http://host[:port]` or `https://host[:port]`, with an optional trailing slash.
   public init?(_ text: String) {
-    let text = PlainText.trimmed(text).lowercased()
-    guard let scheme = ["https://", "http://"].first(where: { text.hasPrefix($0) }) else {
-      return nil
-    }
-    isSecure = scheme == "https://"
-    var authority = String(text.dropFirst(scheme.count))
-    if authority.hasSuffix("/") { authority.removeLast() }
-    let defaultPort = isSecure ? 443 : 80
-    let hasPort = authority.hasSuffix("]") ? false : authority.contains(":")
-    guard let address = NodeAddress(hasPort ? authority : "\(authority):\(defaultPort)"),
-      address.port > 0,
-      address.host.utf8.allSatisfy({ !"?#@\\\"<>'%".utf8.contains($0) })
-    else { return nil }
-    host = address.host
-    let all = address.description
-    origin =
-      scheme + (address.port == defaultPort ? String(all.dropLast(":\(defaultPort)".count)) : all)
+    guard let url = NodeURL(origin: PlainText.trimmed(text).lowercased()) else { return nil }
+    self.init(url)
+  }
+
+  init?(_ url: NodeURL) {
+    guard !url.host.contains(where: "'%".contains) else { return nil }
+    (isSecure, host) = (url.isSecure, url.host.lowercased())
+    let (all, defaultPort) = (url.description.lowercased(), isSecure ? ":443" : ":80")
+    origin = all.hasSuffix(defaultPort) ? String(all.dropLast(defaultPort.count)) : all
   }
 
   public var description: String { origin }

@@ -5,6 +5,7 @@
 // Not here: loading the secret (Node), keys for API secrets (SecretBox).
 
 import Schema
+import Support
 import Wire
 
 /// The keys for user data. Without a cluster secret there is no vault, and users cannot log in.

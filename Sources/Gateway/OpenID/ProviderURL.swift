@@ -17,19 +17,12 @@ public struct ProviderURL: Hashable, Sendable, CustomStringConvertible {
   static let discoveryPath = "/.well-known/openid-configuration"
 
   public init?(_ text: String) {
-    guard text.utf8.count <= 1_024,
-      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#\\".utf8.contains($0) }),
-      let scheme = ["https://", "http://"].first(where: text.lowercased().hasPrefix)
+    guard text.utf8.count <= 1_024, let (url, path) = NodeURL.split(text, allowsAt: true),
+      let site = PublicURL(url)
     else { return nil }
-    let rest = text.dropFirst(scheme.count)
-    let authority = rest.prefix { $0 != "/" && $0 != "?" }
-    guard let origin = PublicURL(scheme + authority)?.origin,
-      let server = NodeURL(origin) ?? NodeURL(origin + ":80")
-    else { return nil }
-    let tail = String(rest.dropFirst(authority.count))
-    self.server = server
-    target = tail.hasPrefix("?") ? "/" + tail : tail
-    description = origin + target
+    server = NodeURL(host: site.host, port: url.port, isSecure: url.isSecure)
+    target = path == "/" && !text.hasSuffix("/") ? "" : path
+    description = site.origin + target
     guard server.isSecure || isLoopback else { return nil }
   }
 
@@ -44,5 +37,5 @@ public struct ProviderURL: Hashable, Sendable, CustomStringConvertible {
     self.init(String(text))
   }
 
-  var isLoopback: Bool { NodeAddress(host: server.host, port: server.port).isLoopback }
+  var isLoopback: Bool { server.isLoopback }
 }

@@ -4,6 +4,7 @@
 // Not here: incoming frames (FrameReader), admitting connections (Node).
 
 import COpenSSL
+import Support
 import Wire
 
 /// Encodes server frames.

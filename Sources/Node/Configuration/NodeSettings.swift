@@ -52,8 +52,7 @@ struct NodeSettings {
   var peers: [PeerAddress]
   /// The token that authenticates admin requests.
   var adminToken: [UInt8]
-  /// The secret that authenticates peers; may be empty only on loopback. If older versions parse
-  /// the file differently, their reading is the second element.
+  /// The secret that authenticates peers; may be empty only on loopback. It has one or two `SecretForms`.
   var clusterSecrets: [[UInt8]]
   /// The replacement secret during a rotation, in the same form; usually empty.
   var nextSecrets: [[UInt8]] = []

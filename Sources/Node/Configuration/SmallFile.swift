@@ -1,6 +1,6 @@
 // Reads configuration and secret files, enforcing a size limit and, for secrets, file permissions.
 //
-// Not here: text decoding (Support's PlainText), the data directory (Storage).
+// Not here: text decoding (Disk's PlainText+File), the data directory (Storage).
 
 import Disk
 import NIOSSL
@@ -24,27 +24,12 @@ enum SmallFile {
   /// Reads a token of 16 to 1024 bytes: the trimmed first line of a file that only its owner can
   /// read.
   static func readToken(_ path: String, what: String) throws(SettingError) -> [UInt8] {
-    let bytes = try readPrivate(path, what: what)
-    let words: String
-    do throws(PlainText.Failure) {
-      words = try PlainText(bytes).firstNonBlankLine()
-    } catch {
-      throw SettingError("the \(what) \(path), \(error)")
-    }
-    return try checked([Array(words.utf8)], path, what)[0]
+    try checked([Array(readPrivateText(path, what: what).firstNonBlankLine.utf8)], path, what)[0]
   }
 
-  /// Reads a secret like `readToken`. Older versions used the raw bytes of the first line; if those
-  /// differ, for example because of a byte-order mark, they are returned as a second secret.
+  /// Reads a cluster secret of 16 to 1024 bytes, which may be binary. Returns its one or two `SecretForms`.
   static func readSecret(_ path: String, what: String) throws(SettingError) -> [[UInt8]] {
-    let bytes = try readPrivate(path, what: what)
-    let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }.drop { $0 == 0x20 || $0 == 0x09 }
-    let raw = Array(line.reversed().drop { $0 == 0x20 || $0 == 0x09 }.reversed())
-    guard let text = try? PlainText(bytes).firstNonBlankLine() else {
-      return try checked([raw], path, what)
-    }
-    let words = Array(text.utf8)
-    return try checked(words == raw ? [raw] : [words, raw], path, what)
+    try checked(SecretForms.all(in: readPrivate(path, what: what)), path, what)
   }
 
   /// Returns the secrets of valid length, or throws if there are none.
@@ -62,13 +47,12 @@ enum SmallFile {
     try decoded(try readPrivate(path, what: what), path, what)
   }
 
-  private static func decoded(
+  /// Decodes the contents of a text file.
+  static func decoded(
     _ bytes: [UInt8], _ path: String, _ what: String
   ) throws(SettingError) -> PlainText {
-    do throws(PlainText.Failure) {
-      return try PlainText(bytes)
-    } catch {
-      throw SettingError("the \(what) \(path), \(error)")
+    do { return try PlainText(file: bytes) } catch {
+      throw SettingError("the \(what) \(path) \(error)")
     }
   }
 

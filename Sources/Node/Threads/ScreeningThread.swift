@@ -101,8 +101,7 @@ final class ScreeningThread: Sendable {
 
   /// Parses `{decision, reason?}`. The reason is reduced to one printable word for the audit log.
   static func verdict(in body: [UInt8]) -> (passes: Bool, reason: String)? {
-    let text = body.starts(with: [0xEF, 0xBB, 0xBF]) ? Array(body.dropFirst(3)) : body
-    guard let json = try? JSONValue.parse(text) else { return nil }
+    guard let json = try? JSONValue.parse(PlainText(body).bytes) else { return nil }
     switch PlainText.trimmed(json["decision"]?.text ?? "").lowercased() {
     case "pass": return (true, "")
     case "hold":

@@ -2,6 +2,7 @@
 //
 // Not here: the meaning of the settings (AWSSettings, CredentialSource).
 
+import Disk
 import Support
 import Wire
 
@@ -52,9 +53,7 @@ struct AWSProfiles {
     // explicitly.
     guard let bytes = named == nil ? try? host.file(path) : try host.file(path) else { return }
     let text: PlainText
-    do throws(PlainText.Failure) { text = try PlainText(bytes) } catch {
-      throw BucketFailure("\(path), \(error)")
-    }
+    do { text = try PlainText(file: bytes) } catch { throw BucketFailure("\(path) \(error)") }
     profiles.merge(Self.parse(text, isConfig: name == "config")) { $0.merging($1) { $1 } }
   }
 

@@ -74,8 +74,7 @@ struct AWSSettings: Sendable {
   static func endpoint(_ text: String, origin: String) throws(BucketFailure) -> NodeURL {
     var plain = text.lowercased()
     while plain.hasSuffix("/") { plain.removeLast() }
-    guard let url = NodeURL(plain) ?? (plain.hasPrefix("http://") ? NodeURL(plain + ":80") : nil)
-    else {
+    guard let url = NodeURL(origin: plain) ?? NodeURL(plain) else {
       throw BucketFailure("\(origin) is '\(text)'; expected https://HOST or http://HOST:PORT")
     }
     return url

@@ -3,6 +3,7 @@
 // Invariants: requests to container agents and to instance metadata never use a proxy; errors never quote a secret.
 // Not here: caching (CredentialProvider).
 
+import Disk
 import Support
 import Wire
 
@@ -110,14 +111,19 @@ struct CredentialFetcher: Sendable {
 
   /// Reads a token file. The platform rotates these files, so they are never cached.
   private func token(in path: String) throws(BucketFailure) -> String {
-    guard let token = try host.file(path).map(Self.firstLine), !token.isEmpty else {
+    let bytes = try host.file(path) ?? []
+    let token: String
+    do { token = try PlainText(file: bytes).firstNonBlankLine } catch {
+      throw BucketFailure("the token file \(path) \(error)")
+    }
+    guard !token.isEmpty else {
       throw BucketFailure("the token file \(path) is missing or empty; check that it is mounted")
     }
     return token
   }
 
   private static func firstLine(_ bytes: [UInt8]) -> String {
-    (try? PlainText(bytes))?.lines.map { PlainText.trimmed($0) }.first { !$0.isEmpty } ?? ""
+    (try? PlainText(bytes))?.firstNonBlankLine ?? ""
   }
 
   private func credentials(

@@ -2,6 +2,7 @@
 //
 // Invariant: the object appears only when the upload is completed, and never replaces an existing object.
 
+import Support
 import Wire
 
 /// An upload in progress. The caller either completes or aborts it.

@@ -2,6 +2,8 @@
 //
 // Not here: name resolution, which happens when binding or connecting.
 
+internal import FoundationEssentials
+
 /// A `host:port` address. An IPv6 host is written in brackets.
 public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
   public var host: String
@@ -59,14 +61,25 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
   /// Parses `http://host:port`, `https://host:port`, `host:port` or `[::1]:port`, with an optional
   /// trailing slash. For `https`, the port defaults to 443.
   public init?(_ text: some StringProtocol) {
-    var rest = String(text)
-    let isSecure = rest.hasPrefix("https://")
-    if isSecure { rest.removeFirst("https://".count) }
-    if rest.hasPrefix("http://") { rest.removeFirst("http://".count) }
-    if rest.hasSuffix("/") { rest.removeLast() }
-    let address = NodeAddress(rest) ?? (isSecure ? NodeAddress(rest + ":443") : nil)
-    guard let address, address.port > 0 else { return nil }
-    self.init(host: address.host, port: address.port, isSecure: isSecure)
+    let hasScheme = text.hasPrefix("http://") || text.hasPrefix("https://")
+    self.init(origin: hasScheme ? String(text) : "http://" + text, httpPort: nil)
+  }
+
+  /// Parses `http://host[:port]` or `https://host[:port]`, with an optional trailing slash.
+  ///
+  /// - Parameter httpPort: the default port for `http`, or `nil` to require one.
+  package init?(origin text: String, httpPort: Int? = 80) {
+    guard let url = URLComponents(string: text, encodingInvalidCharacters: false),
+      let scheme = url.scheme?.lowercased(), ["http", "https"].contains(scheme),
+      url.user == nil, url.query == nil, url.fragment == nil,
+      ["", "/"].contains(url.percentEncodedPath), let host = url.rangeOfHost.map({ text[$0] })
+    else { return nil }
+    // The library takes an empty or overflowing port for a missing one.
+    let hasPort = text[host.endIndex...].hasPrefix(":")
+    guard let port = hasPort ? url.port : scheme == "https" ? 443 : httpPort, port > 0,
+      let address = NodeAddress("\(host):\(port)")
+    else { return nil }
+    self.init(host: address.host, port: port, isSecure: scheme == "https")
   }
 
   /// Parses a comma-separated list. Returns `nil` if the list is empty or any URL is invalid.
@@ -77,14 +90,20 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Splits a URL into its server and its path with the query. Returns `nil` for one with credentials or a fragment.
-  package static func split(_ text: String) -> (server: NodeURL, target: String)? {
-    guard let scheme = ["http://", "https://"].first(where: text.lowercased().hasPrefix),
-      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#@\\".utf8.contains($0) })
+  ///
+  /// - Parameter allowsAt: whether the target may contain `@`, which can also end a password that contains `/`.
+  package static func split(
+    _ text: String, allowsAt: Bool = false
+  ) -> (server: NodeURL, target: String)? {
+    guard text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#\\".utf8.contains($0) }),
+      allowsAt || !text.contains("@"),
+      let separator = text.firstRange(of: "://")
     else { return nil }
-    let rest = text.dropFirst(scheme.count)
-    let authority = rest.prefix { $0 != "/" && $0 != "?" }
-    let target = "/" + rest.dropFirst(authority.count).trimmingPrefix("/")
-    return (NodeURL(scheme + authority) ?? NodeURL(scheme + authority + ":80")).map { ($0, target) }
+    // The target stays as typed. The library would escape or reject characters that servers accept, such as `|`.
+    let target = text[separator.upperBound...].drop { $0 != "/" && $0 != "?" }
+    return NodeURL(origin: String(text[..<target.startIndex])).map {
+      ($0, "/" + target.trimmingPrefix("/"))
+    }
   }
 
   package var isLoopback: Bool { NodeAddress(host: host, port: port).isLoopback }

@@ -35,8 +35,7 @@ public struct SettingLine: Equatable, Sendable {
 
   /// Returns the settings in file order, skipping blank lines and comments.
   ///
-  /// - Throws: `PlainText.Failure` for the first line with a missing `=`, an unclosed quote or
-  ///   invalid UTF-8.
+  /// - Throws: `PlainText.Failure` for the first line with a missing `=` or an unclosed quote.
   public static func all(
     in text: PlainText, syntax: (_ key: String) -> Syntax = { _ in .literal }
   ) throws(PlainText.Failure) -> [SettingLine] {
@@ -76,7 +75,6 @@ public struct SettingLine: Equatable, Sendable {
       throw PlainText.Failure(
         line: number, "missing closing quotation mark in the value of \(key.prefix(64))")
     }
-    try PlainText.check(key + value, line: number)
     self.init(number: number, key: Self.plain(key), value: value)
   }
 

@@ -125,8 +125,11 @@ struct ConnectorCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("custody/findings" + (network.map { "?network=\(escaped($0))" } ?? "")))
-      { response in
+      try cluster.show(
+        .get(
+          "custody/findings"
+            + (network.map { "?network=\(percentEncoded(component: $0.utf8))" } ?? ""))
+      ) { response in
         let entries = (response["findings"]?.elements ?? []).map {
           "\($0.time("foundAt"))  \($0.cell("network"))  \($0.cell("id"))\n  \($0.cell("text"))"
         }
@@ -184,7 +187,7 @@ struct ConnectorCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      let filter = network.map { "&network=\(escaped($0))" } ?? ""
+      let filter = network.map { "&network=\(percentEncoded(component: $0.utf8))" } ?? ""
       let fees = try cluster.client().allPages(of: "fees", "custody/fees?limit=1000\(filter)")
         .sorted { $0["bookedAt"]?.integer ?? 0 < $1["bookedAt"]?.integer ?? 0 }
       cluster.printing.show(.object([.init("fees", .array(fees))])) {
@@ -208,7 +211,7 @@ extension AdminClient {
       let page = try send(.get(path + after))
       all += page[name]?.elements ?? []
       guard let next = page["next"]?.text else { return all }
-      after = "&after=\(escaped(next))"
+      after = "&after=\(percentEncoded(component: next.utf8))"
     }
   }
 }

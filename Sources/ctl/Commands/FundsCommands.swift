@@ -62,8 +62,8 @@ struct DepositCommand: ParsableCommand {
     func run() throws {
       var filters = ["limit=1000"]
       if let account { filters.append("account=\(try pathPart(account))") }
-      if let state { filters.append("state=\(escaped(state))") }
-      if let review { filters.append("review=\(escaped(review))") }
+      if let state { filters.append("state=\(percentEncoded(component: state.utf8))") }
+      if let review { filters.append("review=\(percentEncoded(component: review.utf8))") }
       try cluster.show(.get("deposits?\(filters.joined(separator: "&"))")) { response in
         var table = Table(
           "SEEN", "ACCOUNT", "ASSET", "AMOUNT", "NETWORK", "STATE", "CONFIRMATIONS", "TRANSACTION",
@@ -148,8 +148,8 @@ struct WithdrawalCommand: ParsableCommand {
     func run() throws {
       let client = try cluster.client()
       var filter = "limit=1000"
-      if let state { filter += "&state=\(escaped(state))" }
-      if let network { filter += "&network=\(escaped(network))" }
+      if let state { filter += "&state=\(percentEncoded(component: state.utf8))" }
+      if let network { filter += "&network=\(percentEncoded(component: network.utf8))" }
       if let account { filter += "&account=\(try pathPart(account))" }
       let all = try client.allPages(of: "withdrawals", "withdrawals?\(filter)")
       cluster.printing.show(.object([.init("withdrawals", .array(all))])) {
@@ -218,8 +218,7 @@ struct WithdrawalCommand: ParsableCommand {
   struct Reject: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "reject",
-      abstract: "Reject a withdrawal that no connector has claimed, and release its funds.",
-      discussion: "Rejecting an approved withdrawal requires behaviour version 7.")
+      abstract: "Reject a withdrawal that no connector has claimed, and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("reject") }
   }

@@ -16,8 +16,9 @@ struct GenesisCommand: ParsableCommand {
       return
     }
     let bytes = try smallFile(file, what: "genesis file", bytesMax: Genesis.bytesMax)
+    let text = try decoded(bytes, file, what: "genesis file")
     do throws(GenesisError) {
-      let genesis = try Genesis.read(bytes)
+      let genesis = try Genesis.read(text.bytes)
       printing.show(
         .object([
           .init("clusterId", .string(genesis.clusterID)),

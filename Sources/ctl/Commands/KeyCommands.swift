@@ -70,7 +70,7 @@ struct KeyCommand: ParsableCommand {
     }
 
     private static func read(_ file: String) throws -> PublicKey {
-      let text = try smallFile(file, what: "public key", bytesMax: PublicKey.textMax)
+      let text = try smallText(file, what: "PEM file", bytesMax: PublicKey.textMax).bytes
       do throws(PublicKey.ParseError) {
         return try PublicKey(text: text)
       } catch {

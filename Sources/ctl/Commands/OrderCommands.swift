@@ -28,8 +28,8 @@ struct OrderCommand: ParsableCommand {
       var next: String? = ""
       while let after = next {
         var query: [String] = []
-        if let account { query.append("account=\(escaped(account))") }
-        if let symbol { query.append("symbol=\(escaped(symbol))") }
+        if let account { query.append("account=\(percentEncoded(component: account.utf8))") }
+        if let symbol { query.append("symbol=\(percentEncoded(component: symbol.utf8))") }
         if !after.isEmpty { query.append("after=\(after)") }
         let page = try client.send(.get("orders?" + query.joined(separator: "&")))
         try body(page["orders"]?.elements ?? [])

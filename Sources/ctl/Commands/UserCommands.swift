@@ -164,7 +164,7 @@ struct UserCommandGroup: ParsableCommand {
       guard !user.isEmpty, user != ".", user != ".." else {
         throw ValidationError("'\(user)' is not a valid login name")
       }
-      return "people/\(escaped(user))" + (action.map { "/" + $0 } ?? "")
+      return "people/\(percentEncoded(component: user.utf8))" + (action.map { "/" + $0 } ?? "")
     }
 
   }
@@ -206,8 +206,7 @@ struct UserCommandGroup: ParsableCommand {
       commandName: "recover", abstract: "Return a locked account to its owner after a takeover.",
       discussion: """
         The account is unlocked under the given address. Its password, second factors, API keys and saved \
-        withdrawal addresses are removed, and withdrawals are held for three days. Both addresses get a notice. \
-        Requires behaviour version 22.
+        withdrawal addresses are removed, and withdrawals are held for three days. Both addresses get a notice.
         """)
     @OptionGroup var change: Change
     @Argument(help: "The owner's email address.") var address: String

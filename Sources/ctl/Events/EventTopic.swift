@@ -52,9 +52,9 @@ final class EventTopic: EventSink {
   private static func properties(
     _ file: String
   ) throws(CtlFailure) -> [(name: String, value: String)] {
-    let bytes = try smallFile(file, what: "properties", bytesMax: 1 << 16)
+    let text = try smallText(file, what: "properties", bytesMax: 1 << 16)
     do throws(PlainText.Failure) {
-      return try SettingLine.all(in: PlainText(bytes)).map { ($0.key, $0.value) }
+      return try SettingLine.all(in: text).map { ($0.key, $0.value) }
     } catch {
       throw CtlFailure("invalid Kafka properties file \(file), \(error)")
     }

@@ -8,6 +8,7 @@
 import ArgumentParser
 import Glibc
 import Schema
+import Support
 
 struct EventsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -47,7 +48,7 @@ struct EventsCommand: ParsableCommand {
     private static func firstPage(_ from: String?, _ client: AdminClient) throws -> String {
       switch from {
       case "oldest": return ""
-      case let number?: return "&from=\(escaped(number))"
+      case let number?: return "&from=\(percentEncoded(component: number.utf8))"
       case nil:
         let applied = try client.send(.get("status"))["appliedIndex"]?.unsigned ?? 0
         return "&from=\(applied + 1)-0"
@@ -200,7 +201,7 @@ struct EventPages {
 
   /// Returns the next page, which is empty if there are no new events.
   mutating func next() throws(CtlFailure) -> [UInt8] {
-    let position = last.map { "&after=\(escaped($0))" } ?? start
+    let position = last.map { "&after=\(percentEncoded(component: $0.utf8))" } ?? start
     let (response, url) = try client.rawResponse(.get("events?limit=1000\(position)"))
     if response.body.isEmpty { return [] }
     // An export would otherwise store this page again and again.

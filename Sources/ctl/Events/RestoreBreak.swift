@@ -19,7 +19,8 @@ struct RestoreBreak {
 
   /// Reads the break. Its last line gains `lostSequence`, by which a later run recognises it.
   init(after lost: String, _ client: AdminClient) throws(CtlFailure) {
-    var pages = EventPages(client: client, start: "&after=\(escaped(lost))&rewind=true")
+    var pages = EventPages(
+      client: client, start: "&after=\(percentEncoded(component: lost.utf8))&rewind=true")
     var lines: [UInt8] = []
     for _ in 0..<Self.pagesMax {
       let page = try pages.next()

@@ -1,7 +1,6 @@
-// URLText: makes arguments safe to use in the path or query of a URL.
+// URLText: checks that an argument is safe to use in the path of a URL.
 
 import ArgumentParser
-import Wire
 
 /// Validates `text` as a URL path segment. Valid names need no escaping, so others are rejected.
 func pathPart(_ text: String) throws -> String {
@@ -14,19 +13,4 @@ func pathPart(_ text: String) throws -> String {
       "'\(text)' is not a valid name; use 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
   }
   return text
-}
-
-/// Percent-encodes `text` for use in a URL.
-func escaped(_ text: String) -> String {
-  var out = ""
-  for byte in text.utf8 {
-    let isPlain =
-      (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-    if isPlain {
-      out.unicodeScalars.append(Unicode.Scalar(byte))
-    } else {
-      out += "%" + Hex.encode(byte)
-    }
-  }
-  return out
 }

@@ -229,7 +229,7 @@ import Wire
     ("```json\n{}\n```", "genesis: the JSON is inside a Markdown code fence"),
     ("{\"clusterId\": \"a//b\"}", "genesis: clusterId must be"),
     ("{\"clusterId\": \"a\\\"#b\"}", "genesis: clusterId must be"),
-    ("{\n\u{0}}", "genesis: line 2: found a NUL byte: this is not a text file"),
+    ("{\n\u{0}}", "genesis: the text contains NUL characters"),
   ])
   func `rejects a malformed genesis with the line number`(text: String, expected: String) throws {
     let line = try #require(reason(text))

@@ -2,6 +2,7 @@
 
 import Market
 import Schema
+import Support
 import Testing
 import Wire
 

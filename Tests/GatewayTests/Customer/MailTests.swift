@@ -1,5 +1,6 @@
 // MailTests: email encoding, and the order of sending and retrying.
 
+import Support
 import Testing
 import Wire
 

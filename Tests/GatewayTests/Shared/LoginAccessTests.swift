@@ -18,6 +18,20 @@ import Wire
     #expect(PublicURL(text)?.isSecure == origin.hasPrefix("https"))
   }
 
+  /// Stored identities contain this text, so it must never change.
+  @Test(arguments: [
+    (" HTTPS://ID.Example:443/ ", "https://id.example"),
+    ("https://id.example:0443/Realms/A//", "https://id.example/Realms/A"),
+    ("https://id.example:80/a/.well-known/openid-configuration", "https://id.example:80/a"),
+    ("https://id_1.example./a%2fb/../c|d@e%", "https://id_1.example./a%2fb/../c|d@e%"),
+    ("https://XN--brse-5qa.example", "https://xn--brse-5qa.example"),
+    ("https://[2001:DB8:0::1]:8443", "https://[2001:db8:0::1]:8443"),
+    ("http://LocalHost:80/a", "http://localhost/a"), ("http://[::1]:443", "http://[::1]:443"),
+  ])
+  func `an issuer has one spelling`(text: String, issuer: String) {
+    #expect(ProviderURL(issuer: text)?.description == issuer)
+  }
+
   @Test(arguments: [
     "", "castle.example", "ftp://castle.example", "https://", "https://a/shop", "https://a?b",
     "https://user@a", "https://a:0", "https://a b", "https://a#b", "https://::1", "https://a:x",

@@ -26,9 +26,9 @@ struct Endpoint: Equatable {
     let halves = text.split(separator: "://", maxSplits: 1)
     let (scheme, rest) = (halves.first?.lowercased() ?? "", halves.last ?? "")
     let host = rest.prefix { $0 != "/" && $0 != "?" }
-    guard halves.count == 2, ["http", "https"].contains(scheme), !host.contains("@"),
+    guard halves.count == 2,
       text.utf8.allSatisfy({ (0x21...0x7E).contains($0) }),
-      let url = NodeURL("\(scheme)://\(host)") ?? NodeURL("\(scheme)://\(host):80")
+      let url = NodeURL(origin: "\(scheme)://\(host)")
     else {
       throw CustodyError(
         "\(setting) \(file) must contain only an http:// or https:// URL, without quotes, a user or a password"
