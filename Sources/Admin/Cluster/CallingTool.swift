@@ -1,7 +1,7 @@
 // CallingTool: recognises Castle's backups and connectors by their User-Agent, and rejects those that are too old for
 // the behaviour version.
 //
-// Invariant: the tools that a raise rejects are exactly those that the automatic raise waits for.
+// Invariant: the automatic raise waits for every tool that it would cut off.
 // Not here: the waiting (PendingRaise).
 
 import Gateway
@@ -47,7 +47,11 @@ extension AdminContext {
   func admitTool(route: String) throws(AdminRequestError) {
     guard let tool = CallingTool(request, route: route) else { return }
     status.noteTool(tool)
-    guard tool.isOld, catalog.behaviour > Behaviour.minimum else { return }
+    // From release 0.6 on, a connector's writes name its lease.
+    let predatesLeases =
+      tool.kind == .connector && request.method == "POST" && route != "custody/lease"
+      && queryText("lease") == nil
+    guard tool.isOld, catalog.behaviour > Behaviour.minimum || predatesLeases else { return }
     // Not 400 or 409, which a connector takes as the rejection of one deposit or payment.
     throw .failure(
       AdminFailure(
