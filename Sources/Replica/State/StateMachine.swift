@@ -381,7 +381,7 @@ public struct StateMachine: ~Copyable {
   /// whether it did.
   private mutating func isLate(_ position: Int) -> Bool {
     guard injector.bug == .raisesLate, case .setBehaviour(let set) = requests.command(position),
-      set.version > behaviourVersion,
+      set.version > behaviourVersion, behaviourVersion > Behaviour.first,
       injector.has(.raisesLate)
     else { return false }
     lateRaise = requests[position]
