@@ -87,9 +87,15 @@ def test_the_raise_waits_for_the_tools_that_it_cuts_off(fleet):
     # Neither a stranger nor another command of an old exctl counts.
     assert call(cluster, *connector, token="x" * 32)[0] == 401
     assert call(cluster, "exctl", "GET", "status")[0] == 200
+    # The last release's exctl has its own path for the raise, which no other client gets.
+    same = json.dumps({"level": MINIMUM})
+    assert [call(cluster, agent, "POST", "level", same)[0] for agent in ("exctl", "curl")] == [200, 404]
     fleet.wait_for(seconds_left=A_DAY)
     fleet.add_run_time(DAY - 1800)
     assert [call(cluster, *request)[0] for request in (backup, connector)] == [200, 200]
+    # A connector from before the last release takes no lease, and cannot write.
+    status, answer = call(cluster, "excustody", "POST", "custody/deposits", b"{}")
+    assert status == 426 and f"this excustody is too old for behaviour version {MINIMUM}" in answer["error"]
     assert "the connector at 127.0.0.1 runs an earlier release" in cluster.log(0)
     fleet.restart(0)
     fleet.add_run_time(1800)

@@ -152,7 +152,7 @@ def test_without_a_mail_server_operators_hand_links_over():
         cluster.wait_level()
         browser = customer(cluster, "ada@example.com")
         assert browser.refusal("POST", "recover", {"name": "ada@example.com"}) == "unavailable"
-        link = cluster.admin("POST", "/admin/v1/people/ada@example.com/password-link", {})["link"]
+        link = cluster.admin("POST", "/admin/v1/people/ada@example.com/link", {})["link"]
         # Somebody else has had the link in hand, and nothing but a password guards the account.
         assert browser.refusal("POST", "recover/confirm", {"token": link, "password": NEW}) == "input"
         clock.move(86_400)

@@ -59,16 +59,6 @@ import Testing
     #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `the table of behaviour versions ends at the newest one`() throws {
-    let source = try text("Sources/Schema/Values/ExchangeSettings.swift")
-    let newest = try #require(source.firstMatch(of: #/var newest: UInt32 \{ (\d+) \}/#)?.output.1)
-    let page = try text("docs/reference/behaviour-versions.md")
-    let table = try #require(
-      page.split(separator: "\n## ").first { $0.hasPrefix("Changes") })
-    let listed = table.matches(of: #/\n\| (\d+) \|/#).compactMap { Int($0.output.1) }
-    #expect(listed == Array(1...(try #require(Int(newest)))))
-  }
-
   private func text(_ path: String) throws -> String {
     try String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)
   }

@@ -36,8 +36,6 @@ extension AdminRoute {
     route("GET", "snapshots/{n}/files/{file}", [.operateCluster], SnapshotHandlers.chunk),
     route("POST", "snapshots/{n}/copied", [.operateCluster], SnapshotHandlers.copied),
     route("POST", "behaviour", [.operateCluster], SettingsHandlers.raiseBehaviour),
-    // The exctl of release 0.6 raises the version through this path.
-    route("POST", "level", [.operateCluster], SettingsHandlers.raiseBehaviour),
     route("POST", "keys/reseal", [.operateCluster], ResealHandlers.reseal),
     route("POST", "mail/test", [.operateCluster], MailHandlers.testMail),
     route("GET", "checklist", [.viewCustomers, .operateCluster], ChecklistHandlers.show),

@@ -27,9 +27,8 @@ import Testing
   }
 
   @Test func `builds commands for the behaviour version, features, limits and discount`() throws {
-    for path in ["behaviour", "level"] {
-      try expect(path, #"{"level":24}"#, .setBehaviour(SetBehaviour(version: 24)), #"{"level":24}"#)
-    }
+    try expect(
+      "behaviour", #"{"level":24}"#, .setBehaviour(SetBehaviour(version: 24)), #"{"level":24}"#)
     try expect(
       "features", #"{"refused":["trailingStops","withdrawals"]}"#,
       .setFeatures([.trailingStops, .withdrawals]),

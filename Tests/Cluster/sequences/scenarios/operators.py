@@ -46,8 +46,7 @@ def console(s):
 def settings(s):
     admin, staff = Admin(s), Staff(s)
     current = admin("GET settings")
-    for route in ("POST behaviour", "POST level"):
-        admin(route, level=current["newestLevel"])
+    admin("POST behaviour", level=current["newestLevel"])
     staff("POST features", refused=current["served"])
     staff("POST limits", **dict.fromkeys(("maxOrders", *ORDER_COUNTS), UINT32))
     staff("POST notice", text=s.text(400), until=INT64, stops=s.flag(), **{"from": s.one(0, INT64 - 1)})
