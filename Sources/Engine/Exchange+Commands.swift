@@ -14,7 +14,7 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     // Commands of earlier versions check this in their handlers, whose order of rejections is replicated.
     guard command.behaviour < Behaviour.identityChecks || isAt(command.behaviour) else {
-      throw .levelRefused
+      throw .behaviourRefused
     }
     let key = actor.acting
     switch command {
@@ -25,17 +25,17 @@ extension Exchange {
     case .moveWithdrawal(let move):
       return try funds.moveWithdrawal(move, actor, stamp, &users, &shared, &events)
     case .setAccountDiscount(let set): return try setAccountDiscount(set, key, stamp, &events)
-    case .people(let command):
-      guard isAt(Behaviour.users) else { throw .levelRefused }
+    case .users(let command):
+      guard isAt(Behaviour.users) else { throw .behaviourRefused }
       if case .decide(let decision) = command { return try decide(decision, actor, stamp, &events) }
-      if case .setPerson(let set) = command, set.forfeited != .none {
+      if case .setUser(let set) = command, set.forfeited != .none {
         return try close(forfeiting: set, actor, stamp, &events)
       }
       return try changeUsers(command, actor, stamp, &events)
-    case .money(let command):
-      guard isAt(Behaviour.users) else { throw .levelRefused }
+    case .funds(let command):
+      guard isAt(Behaviour.users) else { throw .behaviourRefused }
       return try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
-    case .proven: throw .levelRefused
+    case .proven: throw .behaviourRefused
     case .uncross(let command) where key == .edge: return try uncross(command, stamp, &events)
     case .createKey(let create) where key.isSession:
       return try users.createOwnKey(create, actor, stamp, &shared, &events)
@@ -63,7 +63,7 @@ extension Exchange {
     switch command {
     case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .batchOrders,
       .placeOrderList, .cancelOrderList, .transfer, .requestWithdrawal, .moveWithdrawal,
-      .setAccountDiscount, .setCountdown, .endListening, .uncross, .people, .money, .proven:
+      .setAccountDiscount, .setCountdown, .endListening, .uncross, .users, .funds, .proven:
       throw .permissionMissing
     case .createAccount(let create):
       return try shared.createAccount(create, users.secret, stamp, &events)
@@ -117,8 +117,8 @@ extension Exchange {
     case .cancelOrder(let cancel): users.owner(of: cancel.account, shared)
     case .cancelAllOrders(let cancel): users.owner(of: cancel.account, shared)
     case .cancelOrderList(let cancel): users.owner(of: cancel.account, shared)
-    case .people(let command): users.subject(of: command)
-    case .money(let command): funds.subject(of: command, users, shared)
+    case .users(let command): users.subject(of: command)
+    case .funds(let command): funds.subject(of: command, users, shared)
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
       .batchOrders, .createAccount, .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules,
       .setSymbolFilters, .setAssetLimit, .setExchangeLimits, .setFeeSchedule, .setDiscount,
@@ -153,7 +153,7 @@ extension Exchange {
       return ("account.discount", "account=\(set.account.value) used=\(set.isUsed)")
     case .deposit, .withdraw, .transfer, .requestWithdrawal, .moveWithdrawal:
       return funds.movementAuditText(command, reply, symbols)
-    case .money(let command): return funds.auditText(command, reply, symbols)
+    case .funds(let command): return funds.auditText(command, reply, symbols)
     case .addAsset(let asset): return ("asset.add", "asset=\(asset.name) scale=\(asset.scale)")
     case .addSymbol(let symbol): return ("symbol.add", "symbol=\(symbol.name)")
     case .setSymbolStatus(let set):
@@ -189,7 +189,7 @@ extension Exchange {
     case .cancelAllOrders(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .cancelOrderList(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
-      .batchOrders, .uncross, .genesis, .people, .proven:
+      .batchOrders, .uncross, .genesis, .users, .proven:
       return nil
     }
   }

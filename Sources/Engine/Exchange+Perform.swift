@@ -28,7 +28,7 @@ extension Exchange {
         try users.check(proof, of: users.table[prover], stamp, shared)
       }
       // Using a recovery code starts a withdrawal hold, so it cannot authorise a withdrawal.
-      if case .money(.payOut) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
+      if case .funds(.payOut) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
     let subject = subject(of: command)
     let fields = auditFields(of: command)
@@ -58,7 +58,7 @@ extension Exchange {
       return reply
     }
     switch command {
-    case .people(.setPerson), .people(.decide): users.dropOrphanedProposals(stamp, &shared, &events)
+    case .users(.setUser), .users(.decide): users.dropOrphanedProposals(stamp, &shared, &events)
     default: break
     }
     users.eraseNextExpired(stamp, &funds, &shared, &events)
@@ -133,7 +133,7 @@ extension Command {
   /// factor, because starting the setup consumed one. `setCredentials` checks the credentials' version
   /// itself.
   fileprivate func completesFactorSetup(_ proof: Proof) -> Bool {
-    guard case .people(.setCredentials(let set)) = self,
+    guard case .users(.setCredentials(let set)) = self,
       proof == Proof(version: set.version, factor: .password)
     else { return false }
     return switch set.change {
@@ -145,7 +145,7 @@ extension Command {
 
   /// Whether the command replaces the recovery codes.
   fileprivate var renewsCodes: Bool {
-    guard case .people(.setCredentials(let set)) = self else { return false }
+    guard case .users(.setCredentials(let set)) = self else { return false }
     return switch set.change {
     case .factor(let secrets): !secrets.factor.isEmpty || secrets.codes.isEmpty
     case .codes: true

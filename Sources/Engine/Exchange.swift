@@ -273,7 +273,7 @@ public struct Exchange: ~Copyable {
   ) throws(Rejection) -> AccountIndex {
     let index = try trader(key, for: account, at: stamp)
     guard !shared.accounts.isLocked(index) || injector.has(.lockIgnored) else {
-      throw .personStateRefused
+      throw .userStateRefused
     }
     if users.policy.identityChecks.tradeLevel > 0, lacksTradeLevel(index, stamp) {
       throw .verificationMissing

@@ -57,7 +57,7 @@ struct SharedState: ~Copyable {
     body(&restoreSteps)
     guard restoreSteps != old else { return }
     writer.write(EngineRows.restoreStepsKey, row(restoreSteps), insteadOf: row(old))
-    events.append(.money(.restoreStepsChanged(restoreSteps)))
+    events.append(.funds(.restoreStepsChanged(restoreSteps)))
   }
 
   /// Emits an event for each balance that the command changed, and clears the change list.

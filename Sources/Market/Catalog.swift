@@ -116,7 +116,7 @@ public struct Catalog: Sendable {
     case .keyChanged(let key):
       directory.put(key)
       return false
-    case .people(let event):
+    case .users(let event):
       directory.fold(event)
       return false
     case .commissionChanged(let entry): change { $0.put(entry) }
@@ -125,9 +125,9 @@ public struct Catalog: Sendable {
       change {
         ($0.behaviour, $0.disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
       }
-    case .money(.networkChanged(let network)): change { $0.put(network) }
+    case .funds(.networkChanged(let network)): change { $0.put(network) }
     case .restored(let restore): change { $0.restore = restore }
-    case .money(.restoreStepsChanged(let steps)): change { $0.restoreSteps = steps }
+    case .funds(.restoreStepsChanged(let steps)): change { $0.restoreSteps = steps }
     default: return false
     }
     return true

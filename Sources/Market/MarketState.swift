@@ -152,12 +152,12 @@ public struct MarketState {
     case .settingsChanged(let settings):
       fees.note(settings)
       behaviour = settings.behaviour
-    case .money(.depositChanged(let deposit)): history.changed(deposit, into: &rows)
-    case .people(.recorded(let record)): history.recorded(record, into: &rows)
+    case .funds(.depositChanged(let deposit)): history.changed(deposit, into: &rows)
+    case .users(.recorded(let record)): history.recorded(record, into: &rows)
     case .orderAccepted, .orderClosed, .trade, .levelChanged, .balanceChanged, .commissionChanged,
       .discountChanged,
-      .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .customerChanged, .money,
-      .people:
+      .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .customerChanged, .funds,
+      .users:
       break
     }
   }

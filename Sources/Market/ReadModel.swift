@@ -88,10 +88,10 @@ public final class ReadModel {
         switch event {
         case .listChanged(let list): note(list, at: events.entries[entry].index)
         case .withdrawalChanged(let withdrawal): withdrawalQueues.note(withdrawal)
-        case .money(.depositChanged(let deposit)): depositQueues.note(deposit)
+        case .funds(.depositChanged(let deposit)): depositQueues.note(deposit)
         case .settingsChanged(let settings):
           listWithdrawals(settings, after: events.events.prefix(position), into: &batch)
-        case .people(.recorded): removeOldRecords(into: &batch)
+        case .users(.recorded): removeOldRecords(into: &batch)
         default: break
         }
       }

@@ -116,7 +116,7 @@ import Testing
       Behaviour.newest + 1, Behaviour.newest, Behaviour.newest, Behaviour.newest - 1,
     ]
     .map { world.run(.setBehaviour(SetBehaviour(version: $0))).rejection }
-    #expect(rejections == [.levelRefused, nil, nil, .levelRefused])
+    #expect(rejections == [.behaviourRefused, nil, nil, .behaviourRefused])
   }
 
   @Test func `a deposit or withdrawal is booked once per id`() {

@@ -15,7 +15,7 @@ import Wire
 
   /// The commands that need two-person approval, and whether they need a code without it.
   private static let approved: [(Command, Bool)] = [
-    (.people(.addPerson(Venue.user(1, .none, .custody, .active))), true),
+    (.users(.addUser(Venue.user(1, .none, .custody, .active))), true),
     (
       .createKey(
         CreateKey(account: World.account(0), permissions: .trade, apiKey: "k", sealedSecret: [])),
@@ -49,7 +49,7 @@ import Wire
 
   @discardableResult
   private func approve(_ number: UInt64, _ venue: Venue, as id: UserID) throws -> Reply {
-    try venue.send(.people(.decide(Decide(proposal: number, agrees: true))), as: id)
+    try venue.send(.users(.decide(Decide(proposal: number, agrees: true))), as: id)
   }
 
   @Test(arguments: approved)
@@ -69,9 +69,9 @@ import Wire
   }
 
   @Test(arguments: [
-    Command.people(.addPerson(ApprovalVenue.user(1, .newAccount, level: 3))),
-    .people(.endSessions(EndSessions(user: ApprovalVenue.connector, which: .all))),
-    .people(.endSessions(EndSessions(user: ApprovalVenue.admin, which: .all))),
+    Command.users(.addUser(ApprovalVenue.user(1, .newAccount, level: 3))),
+    .users(.endSessions(EndSessions(user: ApprovalVenue.connector, which: .all))),
+    .users(.endSessions(EndSessions(user: ApprovalVenue.admin, which: .all))),
     ApprovalVenue.set(ApprovalVenue.admin, .factorEnds(true)),
   ])
   func `support cannot set verification levels or manage operators and services`(command: Command)
@@ -94,7 +94,7 @@ import Wire
     let venue = try Venue()
     let session = KeyID(openedIn: try propose(Venue.service(1), venue))
     #expect(venue.records.last?.note.subject == .nobody)
-    let report = Command.money(.reportHolding(asset: World.base, amount: 1))
+    let report = Command.funds(.reportHolding(asset: World.base, amount: 1))
     #expect(venue.world.run(report, key: session) == .rejected(.sessionUnknown))
     #expect(try approve(session.openingRecord, venue, as: Venue.admin) == .key(session))
     #expect(venue.world.run(report, key: session) == .done)
@@ -114,10 +114,10 @@ import Wire
     #expect(try lock(Venue.treasurer, withCode: true) == .done)
     if !isAnyAdminActive { #expect(try lock(Venue.insider) == .done) }
     let active = Venue.user(1, .none, .admin, .active)
-    #expect(venue.world.run(.people(.addPerson(active))) == .rejected(.roleMissing))
+    #expect(venue.world.run(.users(.addUser(active))) == .rejected(.roleMissing))
     let id = UserID(8)
-    let invitation = Command.people(.addPerson(Venue.user(1, .none, .admin)))
-    #expect(venue.world.run(invitation) == .person(id, .operator))
+    let invitation = Command.users(.addUser(Venue.user(1, .none, .admin)))
+    #expect(venue.world.run(invitation) == .user(id, .operator))
     venue.world.stamp += User.day - 1
     #expect(try venue.useLink(of: id) == .rejected(.invitationDelayed))
     venue.world.stamp += 1
@@ -126,7 +126,7 @@ import Wire
       return
     }
     #expect(try venue.send(Venue.set(id, .state(.closed)), as: Venue.insider) == .done)
-    #expect(try venue.useLink(of: id) == .rejected(.personStateRefused))
+    #expect(try venue.useLink(of: id) == .rejected(.userStateRefused))
   }
 
   @Test func `locking an operator permanently drops their proposals`() throws {
@@ -161,7 +161,7 @@ import Wire
 
   @Test func `the audit log has the complete command`() throws {
     let addresses = (1...7).map { String(repeating: "\($0)", count: CommandCodec.Limit.address) }
-    let command = Command.money(
+    let command = Command.funds(
       .addAddresses(AddAddresses(network: FundsTests.network.name, addresses: addresses)))
     let venue = try Venue()
     let number = try propose(command, venue)
@@ -183,12 +183,12 @@ import Wire
   @Test func `every field of a proposal is rendered`() throws {
     let commands =
       Self.approved.map(\.0) + [
-        Self.deposit, Venue.service(1), .money(.setNetwork(FundsTests.network)),
-        .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
-        .money(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),
-        .money(.release(id: "w", note: "n")), .people(.setPolicy(.standard)),
-        .people(.erasePerson(Venue.customer)), Venue.set(Venue.support, .roles(.admin)),
-        .people(.addPerson(Venue.user(1, .account(World.account(1))))),
+        Self.deposit, Venue.service(1), .funds(.setNetwork(FundsTests.network)),
+        .funds(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
+        .funds(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),
+        .funds(.release(id: "w", note: "n")), .users(.setPolicy(.standard)),
+        .users(.eraseUser(Venue.customer)), Venue.set(Venue.support, .roles(.admin)),
+        .users(.addUser(Venue.user(1, .account(World.account(1))))),
         .transfer(
           InternalTransfer(
             from: World.account(0), to: World.account(1), asset: World.base, amount: 1, id: "t")),
@@ -224,20 +224,20 @@ import Wire
         level: add.roles.isEmpty ? add.level : 0)
     }
     switch command {
-    case .people(.addPerson(let add)): return .people(.addPerson(redacted(add)))
-    case .people(.addService(let add)):
+    case .users(.addUser(let add)): return .users(.addUser(redacted(add)))
+    case .users(.addService(let add)):
       let plain = AddService(
         user: redacted(add.user), token: .none, addresses: add.addresses, device: [])
-      return .people(.addService(plain))
+      return .users(.addService(plain))
     case .createKey(var create):
       create.permissions.formIntersection([.trade, .withdraw, .transfer])
       return .createKey(create)
     case .createAccount(var create):
       create.permissions.formIntersection([.trade, .withdraw, .transfer])
       return .createAccount(create)
-    case .people(.setPerson(var set)):
+    case .users(.setUser(var set)):
       if case .roles(let roles) = set.change { set.change = .roles(roles.intersection(.all)) }
-      return .people(.setPerson(set))
+      return .users(.setUser(set))
     default: return command
     }
   }

@@ -34,28 +34,28 @@ final class ApprovalVenue {
       })
     var policy = UserPolicy.standard
     policy.newAddressHours = 0
-    accept(.people(.setPolicy(policy)))
+    accept(.users(.setPolicy(policy)))
     let users: [(AddUser.Owner, Roles, User.State)] = [
       (.none, .admin, .active), (.none, [.risk, .treasury], .active), (.none, .support, .active),
       (.account(World.account(0)), [], .active), (.account(World.account(2)), [], .invited),
       (.none, .custody, .active), (.none, insider, .active),
     ]
     for (index, user) in users.enumerated() {
-      accept(.people(.addPerson(Self.user(UInt128(1_000 + index), user.0, user.1, user.2))))
+      accept(.users(.addUser(Self.user(UInt128(1_000 + index), user.0, user.1, user.2))))
     }
     for id in [Self.admin, Self.treasurer, Self.support, Self.insider] { _ = try login(id) }
     try addFunds()
     (policy.approvalsRequired, policy.requiresUsers) = (others, others > 0)
-    accept(.people(.setPolicy(policy)))
+    accept(.users(.setPolicy(policy)))
     world.collect()
   }
 
   private func addFunds() throws {
     let network = FundsTests.network.name
-    accept(.money(.setNetwork(FundsTests.network)))
-    accept(.money(.setAllowances([Allowance(asset: World.base, level: 0, amount: 5_000)])))
-    accept(.money(.addAddresses(AddAddresses(network: network, addresses: ["stock1", "stock2"]))))
-    accept(.money(.takeAddress(World.account(0), network: network)))
+    accept(.funds(.setNetwork(FundsTests.network)))
+    accept(.funds(.setAllowances([Allowance(asset: World.base, level: 0, amount: 5_000)])))
+    accept(.funds(.addAddresses(AddAddresses(network: network, addresses: ["stock1", "stock2"]))))
+    accept(.funds(.takeAddress(World.account(0), network: network)))
     for id in Self.withdrawals.dropLast() {
       let request = RequestWithdrawal(
         account: World.account(1), asset: World.base, amount: 50, fee: 1, network: network,
@@ -70,7 +70,7 @@ final class ApprovalVenue {
       (.addPayee(FundsTests.payee(World.account(0), "home")), Self.customer),
       (.payOut(large), Self.customer),
     ] {
-      let reply = try send(.money(command), as: sender)
+      let reply = try send(.funds(command), as: sender)
       #expect(reply.rejection == nil, "\(command)")
     }
   }
@@ -96,11 +96,11 @@ final class ApprovalVenue {
     let add = AddService(
       user: user(name, .none, .custody, .active), token: ShortHash(bits: 7),
       addresses: [AddressRange("192.0.2.0/24")].compactMap { $0 }, device: [1])
-    return .people(.addService(add))
+    return .users(.addService(add))
   }
 
   static func set(_ user: UserID, _ change: SetUser.Change) -> Command {
-    .people(.setPerson(SetUser(user: user, change: change)))
+    .users(.setUser(SetUser(user: user, change: change)))
   }
 
   static func move(_ id: String, _ state: WithdrawalState) -> Command {
@@ -129,7 +129,7 @@ final class ApprovalVenue {
       user: id, proof: proof(of: user),
       scope: isService ? .service : user.isOperator ? .operator : .customer,
       token: ShortHash(bits: 7), device: [], subject: .none)
-    return world.run(.people(.openSession(open)), key: .edge)
+    return world.run(.users(.openSession(open)), key: .edge)
   }
 
   /// Logs in and sends the command. Returns the rejection of the login if that fails.
@@ -146,13 +146,13 @@ final class ApprovalVenue {
   func useLink(of id: UserID) throws -> Reply {
     let set = SetCredentials(
       user: id, version: try user(id).version, change: .password(UserTests.secrets))
-    return world.run(.people(.setCredentials(set)), key: .edge)
+    return world.run(.users(.setCredentials(set)), key: .edge)
   }
 
   /// The audit records of the last command.
   var records: [AuditRecord] {
     world.lastEvents.compactMap {
-      if case .people(.recorded(let record)) = $0 { record } else { nil }
+      if case .users(.recorded(let record)) = $0 { record } else { nil }
     }
   }
 }

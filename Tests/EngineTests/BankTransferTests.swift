@@ -16,13 +16,13 @@ struct BankTransferTests {
     (network.name, network.addressFormat, network.sharedAddress, network.isDefault) = (
       "SEPA", "iban", "own", false
     )
-    #expect(venue.world.run(.money(.setNetwork(network))) == .done)
+    #expect(venue.world.run(.funds(.setNetwork(network))) == .done)
   }
 
   static func book(_ id: String, _ amount: Int64, to account: Int = 0, on network: String = "SEPA")
     -> Command
   {
-    .money(
+    .funds(
       .bookTransfer(
         BankTransfer(
           account: World.account(account), asset: World.base, amount: amount, network: network,
@@ -35,7 +35,7 @@ struct BankTransferTests {
   ) -> Command {
     let id = Hex.encode(
       ReportDeposit.hash(network: network, transaction: transaction, output: output).prefix(16))
-    return .money(.custody(.reviewDeposit(ReviewDeposit(id: id, action: action))))
+    return .funds(.custody(.reviewDeposit(ReviewDeposit(id: id, action: action))))
   }
 
   /// Returns what the command credits to the first two accounts, or `nil` if it is rejected.
@@ -52,7 +52,7 @@ struct BankTransferTests {
   static func save(holder: [UInt8]) -> Command {
     var add = FundsTests.payee(World.account(0), "home")
     (add.network, add.holder) = ("SEPA", holder)
-    return .money(.addPayee(add))
+    return .funds(.addPayee(add))
   }
 
   @Test(arguments: [0, 1])
@@ -116,10 +116,10 @@ struct BankTransferTests {
 
   @Test(arguments: [0, 1])
   func `another output does not credit a booked transfer again`(account: Int) throws {
-    guard case .money(.bookTransfer(var transfer)) = Self.book("T", 50, to: account) else { return }
+    guard case .funds(.bookTransfer(var transfer)) = Self.book("T", 50, to: account) else { return }
     transfer.output = 1
     #expect(try credit(Self.book("T", 50)) == 50)
-    #expect(try credit(.money(.bookTransfer(transfer))) == 0)
+    #expect(try credit(.funds(.bookTransfer(transfer))) == 0)
   }
 
   @Test func `a deposit beyond the asset's capacity is held until there is room`() throws {
@@ -148,7 +148,7 @@ struct BankTransferTests {
     venue.world.exchange = try Exchange(loading: venue.world.rows)
     var pay = FundsTests.pay(World.account(0), 50, "w")
     pay.network = "SEPA"
-    #expect(try venue.send(.money(.payOut(pay)), as: ApprovalVenue.customer).rejection == nil)
+    #expect(try venue.send(.funds(.payOut(pay)), as: ApprovalVenue.customer).rejection == nil)
     #expect(
       venue.world.lastEvents.contains {
         if case .withdrawalChanged(let one) = $0 { one.holder == [7] } else { false }

@@ -17,8 +17,8 @@ import Wire
             name: $0, permissions: [], limits: .standard, apiKey: $0, sealedSecret: []))
       })
     let account = World.account(taken.count)
-    let added = world.run(.people(.addPerson(ApprovalVenue.user(1, .newAccount))))
-    #expect(added == .person(UserID(1), account))
+    let added = world.run(.users(.addUser(ApprovalVenue.user(1, .newAccount))))
+    #expect(added == .user(UserID(1), account))
     let grouped = world.run(.setTradeGroup(SetTradeGroup(account: account, group: TradeGroupID(1))))
     #expect(grouped == .done)
 
@@ -60,11 +60,11 @@ import Wire
     let commands: [Command] = [
       .revokeKey(RevokeKey(apiKey: text)),
       .genesis(GenesisMark(clusterID: "a", hash: Array(text.utf8))),
-      .money(.addAddresses(AddAddresses(network: "BTC", addresses: [text]))),
-      .money(.release(id: "a", note: text)),
-      .money(.custody(.screen(ScreeningItem(.deposit, id: "a"), passes: false, reason: text))),
-      .people(.setProfile(UserID(1), profile: Array(text.utf8))),
-      .people(
+      .funds(.addAddresses(AddAddresses(network: "BTC", addresses: [text]))),
+      .funds(.release(id: "a", note: text)),
+      .funds(.custody(.screen(ScreeningItem(.deposit, id: "a"), passes: false, reason: text))),
+      .users(.setProfile(UserID(1), profile: Array(text.utf8))),
+      .users(
         .setCredentials(
           SetCredentials(
             user: UserID(1), version: 1, change: .name(.none, profile: [], before: Array(text.utf8))

@@ -29,7 +29,7 @@ struct ClaimTests {
     for position in 0...2 {
       let venue = try Venue(others: 0)
       var (connectorPays, operatorPays) = (true, false)
-      let steps = [.money(.claim(id: "approved")), Self.sent("approved", "aa")]
+      let steps = [.funds(.claim(id: "approved")), Self.sent("approved", "aa")]
       for index in 0...steps.count {
         if index == position {
           operatorPays = try venue.send(Self.sent("approved", ""), as: Venue.treasurer) == .done
@@ -43,7 +43,7 @@ struct ClaimTests {
   }
 
   @Test func `an operator settles the claim of a lost connector`() throws {
-    let release = Command.money(.release(id: "sending", note: ""))
+    let release = Command.funds(.release(id: "sending", note: ""))
     for steps in [[Self.sent("sending", "bb")], [release, Self.sent("sending", "")]] {
       let venue = try Venue(others: 0)
       for step in steps { #expect(try venue.send(step, as: Venue.treasurer).rejection == nil) }
@@ -67,12 +67,12 @@ struct ClaimTests {
     venue.world.run(.requestWithdrawal(request))
     venue.world.run(Venue.move("w", .approved))
     func claim() throws -> Rejection? {
-      try connect(.money(.claim(id: "w")), venue, isService: isService)
+      try connect(.funds(.claim(id: "w")), venue, isService: isService)
     }
     #expect(try claim() == nil)
     venue.world.run(World.upgrade)
     #expect(try claim() == nil)
-    venue.world.run(.money(.release(id: "w", note: "")))
+    venue.world.run(.funds(.release(id: "w", note: "")))
     #expect(try claim() == .withdrawalStateRefused)
   }
 }

@@ -52,7 +52,7 @@ import Wire
       ApprovalVenue.service(1), .setFeeSchedule(.none),
       .setFeeSchedule(
         FeeSchedule(asset: World.quote, tiers: [FeeTier(volume: 0, maker: -1_000, taker: 80_000)])),
-    ] + orderCommands() + userCommands() + identityCommands().map { .people(.identity($0)) }
+    ] + orderCommands() + userCommands() + identityCommands().map { .users(.identity($0)) }
   }
 
   private static func identityCommands() -> [IdentityCommand] {
@@ -74,16 +74,16 @@ import Wire
     let proven = [
       ProvenCommand(
         proof: Proof(version: 3, factor: .step(.max)), command: create, device: [1, 2]),
-      ProvenCommand(proof: Proof(version: 3, factor: .password), command: .people(.useSession)),
+      ProvenCommand(proof: Proof(version: 3, factor: .password), command: .users(.useSession)),
     ]
-    return UserTests.everyCommand.map { Command.people($0) }
-      + [Command.money(.clearReversal(id: "d", note: "why"))]
+    return UserTests.everyCommand.map { Command.users($0) }
+      + [Command.funds(.clearReversal(id: "d", note: "why"))]
       + [
         CorrectionTests.correct("c", 1, from: World.account(0), to: World.account(3)),
         RecoveryTests.recover(version: 1),
       ]
-      + CustodyOracleTests.everyCommand.map { Command.money($0) }
-      + FundsTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
+      + CustodyOracleTests.everyCommand.map { Command.funds($0) }
+      + FundsTests.everyCommand.map { Command.funds($0) } + proven.map { Command.proven($0) }
   }
 
   static func orderCommands() -> [Command] {

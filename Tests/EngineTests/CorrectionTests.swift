@@ -12,7 +12,7 @@ struct CorrectionTests {
   static func correct(
     _ id: String, _ amount: Int64, from: AccountID, to: AccountID, of original: String = "deposit-d"
   ) -> Command {
-    .money(
+    .funds(
       .correct(
         Correction(
           id: id, original: original, originalAmount: 100, from: from, to: to, asset: World.base,
@@ -59,7 +59,7 @@ struct CorrectionTests {
     let again = Self.correct("b", 60, from: first, to: second)
     #expect(try venue.send(again, as: ApprovalVenue.insider).rejection == .correctionProposed)
     #expect(venue.world.balance(1, World.base).free == before)
-    let approval = Command.people(.decide(Decide(proposal: number, agrees: true)))
+    let approval = Command.users(.decide(Decide(proposal: number, agrees: true)))
     #expect(try venue.send(approval, as: ApprovalVenue.insider).rejection == nil)
     #expect(venue.world.balance(1, World.base).free == before + 60)
   }

@@ -186,7 +186,7 @@ private struct NaiveCustody {
     var network = FundsTests.network
     (network.creditMax, network.isScreened) = (NaiveCustody.creditMax, isScreened)
     network.networkFeeMax = NaiveCustody.networkFeeMax
-    return .money(.setNetwork(network))
+    return .funds(.setNetwork(network))
   }
 
   private static func report(_ number: Int, _ confirmations: UInt32 = 0) -> ReportDeposit {
@@ -197,8 +197,8 @@ private struct NaiveCustody {
     world.begin(World.setUp(accounts: 1))
     for command in [
       Self.network(isScreened: false),
-      .money(.addAddresses(AddAddresses(network: Self.name, addresses: ["a1", "a2"]))),
-      .money(.takeAddress(Self.account, network: Self.name)),
+      .funds(.addAddresses(AddAddresses(network: Self.name, addresses: ["a1", "a2"]))),
+      .funds(.takeAddress(Self.account, network: Self.name)),
     ] as [Command] {
       #expect(world.run(command, key: .admin).rejection == nil, "\(command)")
     }
@@ -217,7 +217,7 @@ private struct NaiveCustody {
       var report = Self.report(number, isCredited ? 9 : UInt32(random.pick(1...5)))
       report.isGone = !isCredited && random.chance(15)
       naive.report(number, report.confirmations, isGone: report.isGone, stamp)
-      return (.money(.reportDeposit(report)), true)
+      return (.funds(.reportDeposit(report)), true)
     case 30...39:
       // Otherwise one dropped deposit would make the rest of the run hold everything.
       let open = naive.entries.filter { $0.value.state == .pending && $0.value.payment == nil }
@@ -225,13 +225,13 @@ private struct NaiveCustody {
       let (chosen, action): (Int, ReviewDeposit.Action) =
         other.map { ($0, .hold) } ?? (open.keys.min() ?? number, .discard)
       let review = ReviewDeposit(id: Self.report(chosen).id, action: action)
-      return (.money(.custody(.reviewDeposit(review))), naive.decide(action, chosen, stamp))
+      return (.funds(.custody(.reviewDeposit(review))), naive.decide(action, chosen, stamp))
     case 40...59:
       let actions: [ReviewDeposit.Action] =
         [.hold, .hold, .return, .return] + ReviewDeposit.Action.allCases
       let action = actions[Int(random.pick(0...8))]
       let review = ReviewDeposit(id: id, action: action, address: action == .return ? "back" : "")
-      return (.money(.custody(.reviewDeposit(review))), naive.decide(action, number, stamp))
+      return (.funds(.custody(.reviewDeposit(review))), naive.decide(action, number, stamp))
     case 60...84 where entry?.payment != nil:
       let next: WithdrawalState =
         random.chance(25) ? .failed : entry?.payment == .approved ? .sent : .confirmed
@@ -242,7 +242,7 @@ private struct NaiveCustody {
       let passes = random.chance(70)
       let verdict = CustodyCommand.screen(
         ScreeningItem(.deposit, id: id), passes: passes, reason: "")
-      return (.money(.custody(verdict)), naive.screen(number, passes: passes, stamp))
+      return (.funds(.custody(verdict)), naive.screen(number, passes: passes, stamp))
     case 85...87:
       let amount = NaiveCustody.amount(number)
       let movement = ManualMovement(
@@ -257,7 +257,7 @@ private struct NaiveCustody {
         network: Self.name, transaction: random.chance(50) ? "fe\(number)" : "0xFE\(number)",
         asset: World.base, amount: amount)
       let isAccepted = naive.bookFee(number, amount, isConnector: number % 4 != 0, stamp)
-      return (.money(.custody(.bookFee(fee))), isAccepted)
+      return (.funds(.custody(.bookFee(fee))), isAccepted)
     default:
       naive.funds += 13
       return (
@@ -293,7 +293,7 @@ private struct NaiveCustody {
     var (naive, random) = (NaiveCustody(), SeededRandom(test: seed))
     var world = World()
     begin(&world)
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let start = try free(Self.account, &world)
     for count in 0..<600 {
       world.stamp += random.pick(1...3_600) * 1_000_000
@@ -301,7 +301,7 @@ private struct NaiveCustody {
       let feeSender = number % 4 == 0 ? .admin : FundsTests.login(&world, 1, .service)
       let (command, isAccepted) = try step(&naive, number, &random, &world)
       var key = KeyID.admin
-      if case .money(.custody(.bookFee)) = command { key = feeSender }
+      if case .funds(.custody(.bookFee)) = command { key = feeSender }
       let hash = world.collect()
       let reply = world.run(command, key: key)
       let place: Comment = "seed \(seed) step \(count): \(command) gave \(reply)"
@@ -332,7 +332,7 @@ private struct NaiveCustody {
     begin(&world)
     let sub = World.account(1)
     func decide(_ action: ReviewDeposit.Action) -> Command {
-      .money(.custody(.reviewDeposit(ReviewDeposit(id: Self.report(1).id, action: action))))
+      .funds(.custody(.reviewDeposit(ReviewDeposit(id: Self.report(1).id, action: action))))
     }
     func replacement(seen: UInt32) -> ReportDeposit {
       FundsTests.report("cd", 50, at: "a2", seen: seen)
@@ -342,13 +342,13 @@ private struct NaiveCustody {
         CreateAccount(
           name: "sub", permissions: .trade, limits: .standard, apiKey: "k", sealedSecret: [],
           parent: Self.account)),
-      .money(.takeAddress(sub, network: Self.name)), .money(.reportDeposit(Self.report(1, 1))),
-      decide(.hold), .money(.reportDeposit(replacement(seen: 1))), Self.dropped,
+      .funds(.takeAddress(sub, network: Self.name)), .funds(.reportDeposit(Self.report(1, 1))),
+      decide(.hold), .funds(.reportDeposit(replacement(seen: 1))), Self.dropped,
     ] as [Command] {
       try #require(world.run(command, key: .admin).rejection == nil, "\(command)")
     }
     #expect(world.run(decide(.discard), key: .admin) == .rejected(.reviewRefused))
-    world.run(.money(.reportDeposit(replacement(seen: 9))), key: .admin)
+    world.run(.funds(.reportDeposit(replacement(seen: 9))), key: .admin)
     let found = try #require(try deposit(replacement(seen: 9).id, &world))
     #expect(found.account == sub && found.review == Review(.held, reason: "mayReplaceHeld"))
     #expect(world.run(decide(.discard), key: .admin).rejection == nil)
@@ -361,13 +361,13 @@ private struct NaiveCustody {
   private static var dropped: Command {
     var report = report(1)
     report.isGone = true
-    return .money(.reportDeposit(report))
+    return .funds(.reportDeposit(report))
   }
 
   /// Orders the return of deposit 1, and lets a connector claim it.
   private func claimReturn(_ world: inout World) throws -> (id: String, connector: KeyID) {
     begin(&world)
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let id = Self.report(1).id
     for command in [
       FundsCommand.reportDeposit(Self.report(1, 1)),
@@ -375,11 +375,11 @@ private struct NaiveCustody {
       .reportDeposit(Self.report(1, 3)),
       .custody(.reviewDeposit(ReviewDeposit(id: id, action: .return, address: "back"))),
     ] {
-      #expect(world.run(.money(command), key: .admin).rejection == nil, "\(command)")
+      #expect(world.run(.funds(command), key: .admin).rejection == nil, "\(command)")
     }
     let payment = try deposit(id, &world)?.review.reason ?? ""
     let connector = FundsTests.login(&world, 1, .service)
-    #expect(world.run(.money(.claim(id: payment)), key: connector).rejection == nil)
+    #expect(world.run(.funds(.claim(id: payment)), key: connector).rejection == nil)
     return (payment, connector)
   }
 
@@ -395,15 +395,15 @@ private struct NaiveCustody {
       ReportPayment(id: id, isConfirmed: false, transaction: "t1", output: 0),
       ReportPayment(id: id, isConfirmed: false, transaction: "t2", replaces: "t1"),
     ]
-    let reports = payments.map { Command.money(.custody(.reportPayment($0))) }
+    let reports = payments.map { Command.funds(.custody(.reportPayment($0))) }
     for command in [Self.move(id, .sent, "t1")] + reports {
       #expect(world.run(command, key: connector) == .rejected(.reviewRefused), "\(command)")
     }
     let ending: [Command] =
       switch end {
       case .confirmed:
-        [.money(.reportDeposit(Self.report(1, 3))), reports[0], Self.move(id, .confirmed)]
-      case .cancelled where !isRepeat: [.money(.release(id: id, note: ""))]
+        [.funds(.reportDeposit(Self.report(1, 3))), reports[0], Self.move(id, .confirmed)]
+      case .cancelled where !isRepeat: [.funds(.release(id: id, note: ""))]
       default: [Self.move(id, .failed)]
       }
     for command in ending { #expect(world.run(command, key: .admin).rejection == nil) }
@@ -437,12 +437,12 @@ private struct NaiveCustody {
   @Test func `only an operator books network fees above the limit`() throws {
     var world = World()
     begin(&world)
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
-    world.run(.people(UserTests.add(ShortHash(bits: 2), .none, .treasury)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 2), .none, .treasury)))
     func book(_ transaction: String, _ amount: Int64) -> Command {
       let fee = NetworkFee(
         network: Self.name, transaction: transaction, asset: World.base, amount: amount)
-      return .money(.custody(.bookFee(fee)))
+      return .funds(.custody(.bookFee(fee)))
     }
     var connector = FundsTests.login(&world, 1, .service)
     #expect(world.run(book("large", 900), key: connector) == .rejected(.allowanceExceeded))
@@ -463,7 +463,7 @@ private struct NaiveCustody {
   {
     var world = World()
     begin(&world)
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
     for command in [
       CustodyCommand.reportWallet(wallet), .takeFeeAddress(network: Self.name),
@@ -477,8 +477,8 @@ private struct NaiveCustody {
       .removeFinding(network: Self.name, id: "f"),
     ] {
       let stock = AddAddresses(network: Self.name, addresses: ["a3"])
-      world.run(.money(.addAddresses(stock)), key: .admin)
-      #expect(world.run(.money(.custody(command)), key: .admin).rejection == nil, "\(command)")
+      world.run(.funds(.addAddresses(stock)), key: .admin)
+      #expect(world.run(.funds(.custody(command)), key: .admin).rejection == nil, "\(command)")
       let hash = world.collect()
       #expect(try Exchange.stateHash(of: world.rows) == hash)
       world.exchange = try Exchange(loading: world.rows)
@@ -490,14 +490,14 @@ private struct NaiveCustody {
   @Test func `changing any byte of a custody row changes the state hash`() throws {
     var world = World()
     begin(&world)
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let fee = NetworkFee(network: Self.name, transaction: "t", asset: World.base, amount: 5)
     let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
     for command in [
-      .money(.reportDeposit(Self.report(1, 3))), Self.network(isScreened: true),
-      .money(.reportDeposit(Self.report(2, 3))), .money(.custody(.bookFee(fee))),
-      .money(.custody(.reportWallet(wallet))),
-      .money(.custody(.bind(ConnectorBinding(user: UserID(1), networks: [Self.name])))),
+      .funds(.reportDeposit(Self.report(1, 3))), Self.network(isScreened: true),
+      .funds(.reportDeposit(Self.report(2, 3))), .funds(.custody(.bookFee(fee))),
+      .funds(.custody(.reportWallet(wallet))),
+      .funds(.custody(.bind(ConnectorBinding(user: UserID(1), networks: [Self.name])))),
     ] as [Command] {
       world.run(command, key: .admin)
     }

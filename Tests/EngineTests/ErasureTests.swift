@@ -18,8 +18,8 @@ struct ErasureTests {
     world.begin(World.setUp(accounts: 1))
     var policy = UserPolicy.standard
     policy.retentionDays = keepDays
-    world.run(.people(.setPolicy(policy)))
-    world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
+    world.run(.users(.setPolicy(policy)))
+    world.run(.users(UserTests.add(ShortHash(bits: 1), .newAccount)))
     let terms = KeyTerms(
       label: "Ada's laptop", addresses: [try #require(AddressRange("192.0.2.7"))])
     world.run(
@@ -31,7 +31,7 @@ struct ErasureTests {
       name: "sub", permissions: .trade, limits: .standard, apiKey: "sub", sealedSecret: [1])
     sub.parent = World.account(1)
     world.run(.createAccount(sub))
-    world.run(.people(.setPerson(SetUser(user: Self.user, change: .state(.closed)))))
+    world.run(.users(.setUser(SetUser(user: Self.user, change: .state(.closed)))))
     return world
   }
 
@@ -53,20 +53,20 @@ struct ErasureTests {
   @Test func `erasure covers the keys of the account and its sub-accounts`() throws {
     var world = try closedCustomer()
     #expect(try erasedKeys(&world) == [])
-    world.run(.people(.erasePerson(Self.user)))
+    world.run(.users(.eraseUser(Self.user)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the end of the retention period erases keys`() throws {
     var world = try closedCustomer(keepDays: 1)
     world.stamp += 2 * User.day
-    world.run(.people(UserTests.add(ShortHash(bits: 2), .newAccount)))
+    world.run(.users(UserTests.add(ShortHash(bits: 2), .newAccount)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the upgrade erases the keys of previously erased users`() throws {
     var world = try closedCustomer(version: Behaviour.users)
-    world.run(.people(.erasePerson(Self.user)))
+    world.run(.users(.eraseUser(Self.user)))
     #expect(try erasedKeys(&world) == [])
     world.run(World.upgrade)
     #expect(try erasedKeys(&world) == ["own", "sub"])
@@ -75,7 +75,7 @@ struct ErasureTests {
   @Test(arguments: [false, true])
   func `a restore erases keys at any behaviour version`(wasErased: Bool) throws {
     var world = try closedCustomer(version: Behaviour.users)
-    if wasErased { world.run(.people(.erasePerson(Self.user))) }
+    if wasErased { world.run(.users(.eraseUser(Self.user))) }
     var events = EventBatch()
     let stamp = world.stamp
     events.begin(index: 1_000, stamp: stamp)
@@ -88,7 +88,7 @@ struct ErasureTests {
   @Test func `a confirmed time step is encoded`() throws {
     var set = SetCredentials(user: Self.user, version: 1, change: .factor(UserTests.secrets))
     set.confirmedStep = 9
-    let command = Command.people(.setCredentials(set))
+    let command = Command.users(.setCredentials(set))
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, 1), key: .edge, timestamp: 0, deadline: .max)
     #expect(CommandCodec.roundTrips(Request(header: header, command: command)))

@@ -19,29 +19,29 @@ struct EthereumNetworkTests {
     let venue = try Venue(version: version, others: 0)
     var network = FundsTests.network
     (network.addressFormat, network.isScreened) = (format, isScreened)
-    #expect(venue.world.run(.money(.setNetwork(network))) == .done)
+    #expect(venue.world.run(.funds(.setNetwork(network))) == .done)
     venue.world.run(
-      .money(.addAddresses(AddAddresses(network: Self.name, addresses: [Self.mixed]))))
-    venue.world.run(.money(.takeAddress(World.account(1), network: Self.name)))
+      .funds(.addAddresses(AddAddresses(network: Self.name, addresses: [Self.mixed]))))
+    venue.world.run(.funds(.takeAddress(World.account(1), network: Self.name)))
     return venue
   }
 
   private func report(_ id: String, at address: String, _ venue: Venue) -> Deposit? {
     let reply = venue.world.run(
-      .money(.reportDeposit(FundsTests.report(id, 50, at: address, seen: 3))))
+      .funds(.reportDeposit(FundsTests.report(id, 50, at: address, seen: 3))))
     guard case .deposit(let deposit) = reply else { return nil }
     return deposit
   }
 
   private func save(_ address: String, _ venue: Venue) throws -> Rejection? {
     try venue.send(
-      .money(.addPayee(FundsTests.payee(World.account(0), address))), as: Venue.customer
+      .funds(.addPayee(FundsTests.payee(World.account(0), address))), as: Venue.customer
     ).rejection
   }
 
   private func pay(_ address: String, _ venue: Venue) throws -> Rejection? {
     try venue.send(
-      .money(.payOut(FundsTests.pay(World.account(0), 50, to: address, "w"))), as: Venue.customer
+      .funds(.payOut(FundsTests.pay(World.account(0), 50, to: address, "w"))), as: Venue.customer
     ).rejection
   }
 
@@ -53,14 +53,14 @@ struct EthereumNetworkTests {
     #expect(report("aa", at: Self.mixed, venue)?.state == .credited)
     #expect(venue.world.balance(1, World.base).free == before + 50)
     let again = AddAddresses(network: Self.name, addresses: [Self.lower])
-    #expect(venue.world.run(.money(.addAddresses(again))) == .stock(applies ? 1 : 2))
+    #expect(venue.world.run(.funds(.addAddresses(again))) == .stock(applies ? 1 : 2))
   }
 
   @Test func `two spellings from an earlier version keep their owners`() throws {
     let venue = try venue("eip55", version: Behaviour.ethereum - 1)
     venue.world.run(
-      .money(.addAddresses(AddAddresses(network: Self.name, addresses: [Self.lower]))))
-    venue.world.run(.money(.takeAddress(World.account(2), network: Self.name)))
+      .funds(.addAddresses(AddAddresses(network: Self.name, addresses: [Self.lower]))))
+    venue.world.run(.funds(.takeAddress(World.account(2), network: Self.name)))
     venue.world.run(World.upgrade)
     #expect(report("aa", at: Self.mixed, venue)?.account == World.account(1))
     #expect(report("bb", at: Self.lower, venue)?.account == World.account(2))
@@ -85,7 +85,7 @@ struct EthereumNetworkTests {
       user: Venue.customer,
       proof: Proof(version: venue.user(Venue.customer).version, factor: .recovery(0)),
       scope: .customer, token: ShortHash(bits: 7), device: [], subject: .none)
-    #expect(venue.world.run(.people(.openSession(open)), key: .edge).rejection == nil)
+    #expect(venue.world.run(.users(.openSession(open)), key: .edge).rejection == nil)
     #expect(
       venue.records.contains {
         $0.note.action == "withdrawal.cancelled" && $0.note.details.hasPrefix("id=w ")
@@ -106,7 +106,7 @@ struct EthereumNetworkTests {
       let item = ScreeningItem(
         .deposit, id: try #require(report(transaction, at: Self.mixed, venue)).id)
       #expect(
-        venue.world.run(.money(.custody(.screen(item, passes: true, reason: ""))), key: .edge)
+        venue.world.run(.funds(.custody(.screen(item, passes: true, reason: ""))), key: .edge)
           == .done)
       return report(transaction, at: Self.mixed, venue)?.state
     }
@@ -125,9 +125,9 @@ struct EthereumNetworkTests {
     }
     network.hasExactStep = true
     #expect(request(11, fee: 1) == nil)
-    #expect(venue.world.run(.money(.setNetwork(network))).rejection == .invalidDefinition)
+    #expect(venue.world.run(.funds(.setNetwork(network))).rejection == .invalidDefinition)
     network.fee = network.step
-    #expect(venue.world.run(.money(.setNetwork(network))) == .done)
+    #expect(venue.world.run(.funds(.setNetwork(network))) == .done)
     #expect(request(11, fee: 5) == .withdrawalStep && request(10, fee: 1) == .withdrawalStep)
     // A repeated request is still recognised.
     #expect(request(10, fee: 5) == nil && request(11, fee: 1) == nil)

@@ -201,7 +201,7 @@ import Wire
     }
     venue.world.collect()
     #expect(venue.world.rows.row(EngineRows.feeScheduleKey) == nil)
-    let approval = Command.people(.decide(Decide(proposal: number, agrees: true)))
+    let approval = Command.users(.decide(Decide(proposal: number, agrees: true)))
     #expect(try venue.send(approval, as: ApprovalVenue.admin) == .done)
     venue.world.collect()
     #expect(venue.world.rows.row(EngineRows.feeScheduleKey) != nil)
@@ -214,7 +214,7 @@ import Wire
       let schedule = FeeSchedule(asset: asset, tiers: [FeeTier(volume: 0, maker: 0, taker: 1)])
       let reply = try venue.send(.setFeeSchedule(schedule), as: ApprovalVenue.insider)
       guard case .proposed(let number) = reply else { continue }
-      approvals.append(.people(.decide(Decide(proposal: number, agrees: true))))
+      approvals.append(.users(.decide(Decide(proposal: number, agrees: true))))
     }
     try #require(approvals.count == 2)
     #expect(try venue.send(approvals[1], as: ApprovalVenue.admin) == .done)

@@ -12,14 +12,14 @@ import Testing
     for name in ["A", "B"] {
       var network = Network(asset: World.base, name: name)
       (network.takesDeposits, network.confirmations, network.sharedAddress) = (true, 3, "shared")
-      world.begin([.money(.setNetwork(network))])
+      world.begin([.funds(.setNetwork(network))])
     }
     world.exchange.funds.depositsMax = 2
     return ["A", "A", "A", "B"].enumerated().map { number, network in
       let report = ReportDeposit(
         network: network, transaction: "ab\(number)", output: 0, address: "shared",
         tag: DepositTag.of(World.account(0)), asset: World.base, amount: 50, confirmations: 1)
-      return world.run(.money(.reportDeposit(report))).rejection
+      return world.run(.funds(.reportDeposit(report))).rejection
     }
   }
 

@@ -14,7 +14,7 @@ struct ForfeitTests {
   /// Adds a customer with a balance in the main account and one in a sub-account.
   init() throws {
     venue = try ApprovalVenue(others: 0)
-    venue.world.run(.people(.addPerson(ApprovalVenue.user(1, .newAccount, [], .active))))
+    venue.world.run(.users(.addUser(ApprovalVenue.user(1, .newAccount, [], .active))))
     let main = try venue.user(Self.user).account
     venue.world.run(
       .createAccount(
@@ -37,7 +37,7 @@ struct ForfeitTests {
   static func close(givingUp remainders: [Remainder]) -> Command {
     var set = SetUser(user: user, change: .state(.closed))
     set.forfeited = Remainder.hash(of: remainders)
-    return .people(.setPerson(set))
+    return .users(.setUser(set))
   }
 
   private func balances(of account: AccountID? = nil) -> [Int64] {
@@ -61,7 +61,7 @@ struct ForfeitTests {
     deposit(remainders[1], id: "late")
     #expect(
       try venue.send(Self.close(givingUp: remainders), as: Self.user)
-        == .rejected(.personStateRefused))
+        == .rejected(.userStateRefused))
     #expect(try venue.user(Self.user).state == .active && balances() == [3, 8])
   }
 

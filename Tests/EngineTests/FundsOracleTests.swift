@@ -85,7 +85,7 @@ struct RandomFundsCommands {
     case 4: change = .isWatched(random.chance(50))
     default: change = .heldUntil(stamp + random.pick(0...20) * NaiveFunds.hour)
     }
-    return .people(.setPerson(SetUser(user: customer.user, change: change)))
+    return .users(.setUser(SetUser(user: customer.user, change: change)))
   }
 
   /// Returns a state change for a current or past withdrawal, and a permitted sender. Sender 0 is
@@ -93,7 +93,7 @@ struct RandomFundsCommands {
   private mutating func step(_ naive: NaiveFunds) -> (Command, UInt64) {
     let open = naive.withdrawals.filter { $0.state.isOpen }
     guard let old = open.isEmpty ? naive.withdrawals.last : one(open) else {
-      return (.money(.claim(id: "none")), 4)
+      return (.funds(.claim(id: "none")), 4)
     }
     func move(_ state: WithdrawalState, _ note: String = "") -> Command {
       .moveWithdrawal(MoveWithdrawal(account: .operator, id: old.id, state: state, note: note))
@@ -108,9 +108,9 @@ struct RandomFundsCommands {
     case .requested:
       if random.chance(75) { return (move(.approved), UInt64(random.pick(2...3))) }
       return (move(random.chance(50) ? .rejected : .cancelled), 1)
-    case .approved: return (.money(.claim(id: old.id)), connector)
+    case .approved: return (.funds(.claim(id: old.id)), connector)
     case .sending:
-      if random.chance(10) { return (.money(.release(id: old.id)), 2) }
+      if random.chance(10) { return (.funds(.release(id: old.id)), 2) }
       let note = random.chance(70) ? "tx\(old.id)" : ""
       return (random.chance(80) ? move(.sent, note) : move(.failed), connector)
     default:
@@ -123,38 +123,38 @@ struct RandomFundsCommands {
   mutating func next(_ naive: NaiveFunds, _ stamp: Int64) -> (Command, UInt64) {
     let customer = one(naive.customers)
     switch random.pick(0...99) {
-    case 0...2: return (.money(.setNetwork(network())), 0)
+    case 0...2: return (.funds(.setNetwork(network())), 0)
     case 3...4:
       let level = UInt8(random.pick(0...2))
       let amount = random.chance(15) ? 0 : random.pick(500...5_000)
       return (
-        .money(.setAllowances([Allowance(asset: World.base, level: level, amount: amount)])), 0
+        .funds(.setAllowances([Allowance(asset: World.base, level: level, amount: amount)])), 0
       )
     case 5...9: return (change(customer, stamp), 0)
     case 10...16:
       return (
-        .money(.addPayee(FundsTests.payee(customer.account, address()))), customer.user.value
+        .funds(.addPayee(FundsTests.payee(customer.account, address()))), customer.user.value
       )
     case 17...18:
       let number = naive.payees.last?.number ?? 1
-      return (.money(.removePayee(customer.account, number: number)), customer.user.value)
+      return (.funds(.removePayee(customer.account, number: number)), customer.user.value)
     case 19...21:
       let add = AddAddresses(
         network: FundsTests.network.name, addresses: ["a\(random.pick(1...8))"])
-      return (.money(.addAddresses(add)), 4)
+      return (.funds(.addAddresses(add)), 4)
     case 22...24:
       return (
-        .money(.takeAddress(customer.account, network: FundsTests.network.name)),
+        .funds(.takeAddress(customer.account, network: FundsTests.network.name)),
         customer.user.value
       )
-    case 25...44: return (.money(.reportDeposit(report(naive))), 4)
+    case 25...44: return (.funds(.reportDeposit(report(naive))), 4)
     case 45...47:
       let id = naive.reversals.first { !$0.isCleared }?.id ?? "none"
-      return (.money(.clearReversal(id: id)), 2)
+      return (.funds(.clearReversal(id: id)), 2)
     case 48...66:
       let pay = pay(naive)
       let user = naive.customers.first { $0.account == pay.account }?.user.value ?? 0
-      return (.money(.payOut(pay)), user)
+      return (.funds(.payOut(pay)), user)
     default: return step(naive)
     }
   }
@@ -167,13 +167,13 @@ struct RandomFundsCommands {
     world.begin(World.setUp(accounts: 1))
     let roles: [Roles] = [.admin, [.risk, .treasury], .treasury, .custody, .custody]
     for (place, roles) in roles.enumerated() {
-      world.run(.people(UserTests.add(ShortHash(bits: UInt128(place) + 1), .none, roles)))
+      world.run(.users(UserTests.add(ShortHash(bits: UInt128(place) + 1), .none, roles)))
     }
     var customers: [NaiveFunds.Customer] = []
     for name in 6...7 as ClosedRange<UInt128> {
       guard
-        case .person(let user, let account) = world.run(
-          .people(UserTests.add(ShortHash(bits: name), .newAccount)))
+        case .user(let user, let account) = world.run(
+          .users(UserTests.add(ShortHash(bits: name), .newAccount)))
       else { continue }
       var customer = NaiveFunds.Customer(user: user, account: account)
       customer.free[World.base] = 20_000
@@ -184,8 +184,8 @@ struct RandomFundsCommands {
     }
     var naive = NaiveFunds(customers)
     for command in [
-      Command.money(.setNetwork(FundsTests.network)),
-      .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])),
+      Command.funds(.setNetwork(FundsTests.network)),
+      .funds(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])),
     ] {
       world.run(command)
       _ = naive.apply(command, by: .nobody, world.stamp, record: 0)

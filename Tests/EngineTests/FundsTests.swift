@@ -107,11 +107,11 @@ import Wire
   static func open(_ world: inout World, user: UInt64) -> (AccountID, KeyID) {
     var policy = UserPolicy.standard
     policy.newAddressHours = 0
-    world.run(.people(.setPolicy(policy)))
-    world.run(.money(.setNetwork(network)))
-    world.run(.money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])))
+    world.run(.users(.setPolicy(policy)))
+    world.run(.funds(.setNetwork(network)))
+    world.run(.funds(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])))
     let name = ShortHash(bits: UInt128(user) + 900)
-    guard case .person(_, let account) = world.run(.people(UserTests.add(name, .newAccount)))
+    guard case .user(_, let account) = world.run(.users(UserTests.add(name, .newAccount)))
     else {
       Issue.record("no customer: \(world.lastReply)")
       return (.operator, .edge)
@@ -120,7 +120,7 @@ import Wire
       .deposit(
         ManualMovement(account: account, asset: World.base, amount: 100_000, id: "for-\(user)")))
     let session = login(&world, user, .customer)
-    prove(&world, .money(.addPayee(payee(account, "home"))), session)
+    prove(&world, .funds(.addPayee(payee(account, "home"))), session)
     return (account, session)
   }
 
@@ -129,7 +129,7 @@ import Wire
     let open = OpenSession(
       user: UserID(user), proof: UserTests.code(world.stamp), scope: scope,
       token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
-    guard case .key(let id) = world.run(.people(.openSession(open)), key: .edge) else {
+    guard case .key(let id) = world.run(.users(.openSession(open)), key: .edge) else {
       Issue.record("\(user) cannot log in: \(world.lastReply)")
       return .edge
     }
@@ -154,9 +154,9 @@ import Wire
       .reportDeposit(report("t2", 50, at: "a1", seen: 0)),
       .reportHolding(asset: World.base, amount: 9),
     ] {
-      #expect(world.run(.money(command)).rejection == nil, "\(command)")
+      #expect(world.run(.funds(command)).rejection == nil, "\(command)")
     }
-    let reply = prove(&world, .money(.payOut(pay(account, 50, "first"))), session)
+    let reply = prove(&world, .funds(.payOut(pay(account, 50, "first"))), session)
     #expect(reply.rejection == nil, "\(reply)")
   }
 
@@ -170,14 +170,14 @@ import Wire
     world.begin()
     var keys = UserTests.users(&world)
     let (account, session) = Self.open(&world, user: 5)
-    world.run(.people(UserTests.add(ShortHash(bits: 301), .none, .custody)))
+    world.run(.users(UserTests.add(ShortHash(bits: 301), .none, .custody)))
     keys += [session, Self.login(&world, 6, .service), KeyID(1)]
-    world.run(.money(.addAddresses(AddAddresses(network: Self.network.name, addresses: ["a"]))))
-    world.run(.money(.takeAddress(account, network: Self.network.name)))
-    Self.prove(&world, .money(.payOut(Self.pay(account, 50, "old"))), session)
+    world.run(.funds(.addAddresses(AddAddresses(network: Self.network.name, addresses: ["a"]))))
+    world.run(.funds(.takeAddress(account, network: Self.network.name)))
+    Self.prove(&world, .funds(.payOut(Self.pay(account, 50, "old"))), session)
     world.run(.moveWithdrawal(MoveWithdrawal(account: account, id: "old", state: .approved)))
     return keys.indices.filter { place in
-      let command = Command.money(command(account))
+      let command = Command.funds(command(account))
       let reply =
         place < 5 ? Self.prove(&world, command, keys[place]) : world.run(command, key: keys[place])
       return reply.rejection == nil
@@ -197,9 +197,9 @@ import Wire
         Issue.record("no key: \(world.lastReply)")
         return
       }
-      let reply = world.run(.money(.payOut(Self.pay(account, 50, "w\(place)"))), key: key)
+      let reply = world.run(.funds(.payOut(Self.pay(account, 50, "w\(place)"))), key: key)
       #expect((reply == .rejected(.permissionMissing)) == (place == 0), "\(reply)")
-      let payee = Command.money(.addPayee(Self.payee(account, "thief")))
+      let payee = Command.funds(.addPayee(Self.payee(account, "thief")))
       #expect(world.run(payee, key: key) == .rejected(.permissionMissing))
     }
   }

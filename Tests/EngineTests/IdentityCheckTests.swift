@@ -12,7 +12,7 @@ struct IdentityCheckTests {
   static func require(deposits: UInt8 = 0, trading: UInt8 = 0) -> Command {
     var policy = UserPolicy.standard
     policy.identityChecks = IdentityChecks(depositLevel: deposits, tradeLevel: trading)
-    return .people(.setPolicy(policy))
+    return .users(.setPolicy(policy))
   }
 
   private func level(_ level: UInt8, ends: UInt16 = 0) -> Command {
@@ -23,13 +23,13 @@ struct IdentityCheckTests {
     -> Deposit
   {
     let reply = venue.world.run(
-      .money(.reportDeposit(FundsTests.report(id, amount, at: "stock1", seen: seen))))
+      .funds(.reportDeposit(FundsTests.report(id, amount, at: "stock1", seen: seen))))
     let deposit: Deposit? = if case .deposit(let deposit) = reply { deposit } else { nil }
     return try #require(deposit, "\(reply)")
   }
 
   private func review(_ id: String, _ action: ReviewDeposit.Action) -> Command {
-    .money(.custody(.reviewDeposit(ReviewDeposit(id: id, action: action))))
+    .funds(.custody(.reviewDeposit(ReviewDeposit(id: id, action: action))))
   }
 
   @Test func `a customer below the level can only cancel, also after it expires`() throws {
@@ -53,7 +53,7 @@ struct IdentityCheckTests {
     let venue = try Venue(others: 0)
     var (random, network) = (SeededRandom(test: seed), FundsTests.network)
     network.isScreened = seed % 2 == 0
-    venue.world.run(.money(.setNetwork(network)))
+    venue.world.run(.funds(.setNetwork(network)))
     var (needed, reached, balance) = (UInt8(0), UInt8(0), venue.world.balance(0, World.base).free)
     var pending: [(deposit: Deposit, isScreened: Bool, isHeld: Bool)] = []
     for step in 0..<150 {
@@ -88,7 +88,7 @@ struct IdentityCheckTests {
         let item = ScreeningItem(.deposit, id: pending[at].deposit.id)
         #expect(
           venue.world.run(
-            .money(.custody(.screen(item, passes: !pending[at].isHeld, reason: ""))), key: .edge)
+            .funds(.custody(.screen(item, passes: !pending[at].isHeld, reason: ""))), key: .edge)
             == .done)
       default: break
       }
@@ -107,7 +107,7 @@ struct IdentityCheckTests {
     let venue = try Venue(others: 0)
     var network = FundsTests.network
     network.creditMax = 100
-    venue.world.run(.money(.setNetwork(network)))
+    venue.world.run(.funds(.setNetwork(network)))
     venue.world.run(Self.require(deposits: 1))
     let before = venue.world.balance(0, World.base).free
     #expect(try report("a", 60, venue).state == .pending)
@@ -131,15 +131,15 @@ struct IdentityCheckTests {
     (network.takesDeposits, network.depositMin, network.isScreened) = (
       !isOff, isOff ? 0 : 61, isScreened
     )
-    venue.world.run(.money(.setNetwork(network)))
+    venue.world.run(.funds(.setNetwork(network)))
     venue.world.run(level(1))
     if isScreened {
       venue.world.run(
-        .money(.custody(.screen(ScreeningItem(.deposit, id: id), passes: true, reason: ""))),
+        .funds(.custody(.screen(ScreeningItem(.deposit, id: id), passes: true, reason: ""))),
         key: .edge)
     }
     #expect(venue.records.contains { $0.note.details.hasSuffix("reason=notCreditable") })
-    venue.world.run(.money(.setNetwork(FundsTests.network)))
+    venue.world.run(.funds(.setNetwork(FundsTests.network)))
     venue.world.run(review(id, .release))
     #expect(venue.world.balance(0, World.base).free == before + 60)
   }
@@ -149,13 +149,13 @@ struct IdentityCheckTests {
     let new = UserID(8)
     var policy = UserPolicy.standard
     policy.signUp = .approval
-    venue.world.run(.people(.setPolicy(policy)))
+    venue.world.run(.users(.setPolicy(policy)))
     func set(_ user: UserID, _ state: User.State) throws -> Bool {
       try venue.send(Venue.set(user, .state(state)), as: Venue.insider, withCode: false)
       return try venue.user(user).state == state
     }
     #expect(
-      venue.world.run(.people(.addPerson(Venue.user(9, .newAccount, [], .pending))), key: .edge)
+      venue.world.run(.users(.addUser(Venue.user(9, .newAccount, [], .pending))), key: .edge)
         .rejection == nil)
     #expect(try set(new, .active) && set(new, .locked))
     for (user, state) in [

@@ -20,7 +20,7 @@ struct IdentityTests {
     let sessions = UserTests.users(&world)
     var policy = UserPolicy.standard
     policy.signUp = signUp
-    world.run(.people(.setPolicy(policy)))
+    world.run(.users(.setPolicy(policy)))
     return sessions
   }
 
@@ -32,7 +32,7 @@ struct IdentityTests {
     let add = AddUser(
       owner: .newAccount, state: state, roles: [], level: 1, name: ShortHash(bits: 5),
       secrets: UserSecrets(key: [4]), profile: [])
-    return world.run(.people(.identity(.signUp(add, new(world.stamp)))), key: .edge)
+    return world.run(.users(.identity(.signUp(add, new(world.stamp)))), key: .edge)
   }
 
   private func session(_ scope: SessionScope = .customer) -> OpenSession {
@@ -46,13 +46,13 @@ struct IdentityTests {
     _ scope: SessionScope = .customer
   ) -> Rejection? {
     let proof = IdentityProof(identity: identity, startedAt: startedAt)
-    return world.run(.people(.identity(.logIn(session(scope), proof))), key: .edge).rejection
+    return world.run(.users(.identity(.logIn(session(scope), proof))), key: .edge).rejection
   }
 
   private func link(_ world: inout World, _ user: UserID = customer, by key: KeyID)
     -> Rejection?
   {
-    let command = Command.people(.identity(.link(user, new(world.stamp))))
+    let command = Command.users(.identity(.link(user, new(world.stamp))))
     let proven = ProvenCommand(proof: UserTests.code(world.stamp), command: command)
     return world.run(key.isSession ? .proven(proven) : command, key: key).rejection
   }
@@ -84,7 +84,7 @@ struct IdentityTests {
     _ = signUp(&world)
     let now = world.stamp
     var results = [
-      world.run(.people(.openSession(session())), key: .edge).rejection,
+      world.run(.users(.openSession(session())), key: .edge).rejection,
       logIn(&world, startedAt: now, .operator),
       logIn(&world, startedAt: now, as: ShortHash(bits: 78)),
       logIn(&world, startedAt: now + User.day), logIn(&world, startedAt: now),
@@ -92,7 +92,7 @@ struct IdentityTests {
     _ = try owner(&world)
     results += [logIn(&world, startedAt: now), logIn(&world, startedAt: now + 1)]
     let expected: [Rejection?] = [
-      .permissionMissing, .permissionMissing, .personUnknown, .proofOutdated, nil, .proofOutdated,
+      .permissionMissing, .permissionMissing, .userUnknown, .proofOutdated, nil, .proofOutdated,
       nil,
     ]
     #expect(results == expected)
@@ -104,11 +104,11 @@ struct IdentityTests {
     var results = [.admin, .edge, sessions[0]].map { link(&world, by: $0) }
     results += [
       link(&world, UserID(1), by: sessions[0]),
-      world.run(.people(.identity(.link(Self.customer, new(0)))), key: sessions[3]).rejection,
+      world.run(.users(.identity(.link(Self.customer, new(0)))), key: sessions[3]).rejection,
       link(&world, by: sessions[3]), signUp(&world).rejection,
     ]
     let denied = [Rejection?](repeating: .permissionMissing, count: 4)
-    #expect(results == denied + [.proofMissing, nil, .personExists])
+    #expect(results == denied + [.proofMissing, nil, .userExists])
     let owner = try owner(&world)
     #expect(owner == Self.customer)
   }
@@ -120,13 +120,13 @@ struct IdentityTests {
     _ = link(&world, by: sessions[3])
     world.stamp += days * User.day
     for state in [User.State.locked, .active] {
-      world.run(.people(.setPerson(SetUser(user: Self.customer, change: .state(state)))))
+      world.run(.users(.setUser(SetUser(user: Self.customer, change: .state(state)))))
     }
     let afterLock = try owner(&world)
     #expect(afterLock == (days < 7 ? nil : Self.customer))
     let reset = SetCredentials(
       user: Self.customer, version: 2, change: .password(UserTests.secrets))
-    world.run(.people(.setCredentials(reset)), key: .edge)
+    world.run(.users(.setCredentials(reset)), key: .edge)
     let afterReset = try owner(&world)
     #expect(afterReset == nil)
   }
@@ -138,13 +138,13 @@ struct IdentityTests {
     _ = setUp(&world)
     _ = signUp(&world)
     for state in [User.State.locked, .closed] {
-      world.run(.people(.setPerson(SetUser(user: Self.newcomer, change: .state(state)))))
+      world.run(.users(.setUser(SetUser(user: Self.newcomer, change: .state(state)))))
     }
     let closed = try owner(&world)
     let key = EngineRows.userKey(Self.newcomer)
     let user = try EngineRows.decodeUser(key: key, value: world.rows.row(key) ?? [])
     #expect(closed == Self.newcomer && user.account == World.account(1))
-    world.run(.people(.erasePerson(Self.newcomer)))
+    world.run(.users(.eraseUser(Self.newcomer)))
     let erased = try owner(&world)
     let details = world.rows.row(EngineRows.identityDetailsKey(Self.newcomer))
     #expect(erased == nil && details == nil)
@@ -156,7 +156,7 @@ struct IdentityTests {
     _ = signUp(&world)
     let (now, moved) = (world.stamp, ShortHash(bits: 78))
     _ = logIn(&world, startedAt: now)
-    world.run(.people(.identity(.reseal([IdentityRehash(old: Self.identity, new: moved)]))))
+    world.run(.users(.identity(.reseal([IdentityRehash(old: Self.identity, new: moved)]))))
     let owners = [try owner(&world), try owner(&world, of: moved)]
     let results = [now, now + 1].map { logIn(&world, startedAt: $0, as: moved) }
     #expect(owners == [nil, Self.newcomer] && results == [.proofOutdated, nil])

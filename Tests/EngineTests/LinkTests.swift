@@ -25,14 +25,14 @@ struct LinkTests {
     let reply = try venue.send(command, as: id)
     guard case .proposed(let number) = reply else { return reply }
     return try venue.send(
-      .people(.decide(Decide(proposal: number, agrees: true))), as: Venue.treasurer)
+      .users(.decide(Decide(proposal: number, agrees: true))), as: Venue.treasurer)
   }
 
   private func issue(to user: UserID, by issuer: UserID, _ roles: Roles = desk, _ venue: Venue)
     throws -> Link?
   {
     let issue = IssueLink(user: user, version: try venue.user(user).version, details: "")
-    let reply = try venue.send(.people(.issueLink(issue)), as: issuer, withCode: false)
+    let reply = try venue.send(.users(.issueLink(issue)), as: issuer, withCode: false)
     return reply == .done ? Link(user: user, version: issue.version + 1, roles: roles) : nil
   }
 
@@ -44,8 +44,8 @@ struct LinkTests {
     ]
     var links: [Link?] = []
     for (add, roles) in invitations {
-      let reply = try run(.people(.addPerson(add)), as: Venue.insider, venue)
-      guard case .person(let id, _) = reply else { continue }
+      let reply = try run(.users(.addUser(add)), as: Venue.insider, venue)
+      guard case .user(let id, _) = reply else { continue }
       // A proposer gets the link only after the approval.
       links.append(
         hasApprovals && roles == .admin
@@ -61,7 +61,7 @@ struct LinkTests {
   private func use(_ link: Link, _ venue: Venue) -> Rejection? {
     let set = SetCredentials(
       user: link.user, version: link.version, change: .password(UserTests.secrets))
-    return venue.world.run(.people(.setCredentials(set)), key: .edge).rejection
+    return venue.world.run(.users(.setCredentials(set)), key: .edge).rejection
   }
 
   private func reload(_ venue: Venue) throws {
@@ -156,16 +156,16 @@ struct LinkTests {
     let venue = try Venue(insider: [.treasury, .auditor])
     func send(to user: UserID, version: UInt32 = 1, as sender: UserID) throws -> Rejection? {
       let issue = IssueLink(user: user, version: version, details: "")
-      return try venue.send(.people(.issueLink(issue)), as: sender, withCode: false).rejection
+      return try venue.send(.users(.issueLink(issue)), as: sender, withCode: false).rejection
     }
     for sender in [Venue.insider, Venue.connector, Venue.customer] {
       #expect(try send(to: Venue.customer, as: sender) == .roleMissing)
     }
     #expect(try send(to: Venue.admin, as: Venue.support) == .roleMissing)
-    #expect(try send(to: UserID(99), as: Venue.admin) == .personUnknown)
+    #expect(try send(to: UserID(99), as: Venue.admin) == .userUnknown)
     #expect(try send(to: Venue.customer, version: 2, as: Venue.admin) == .proofOutdated)
     try venue.send(Venue.set(Venue.customer, .state(.locked)), as: Venue.admin)
-    #expect(try send(to: Venue.customer, as: Venue.admin) == .personStateRefused)
+    #expect(try send(to: Venue.customer, as: Venue.admin) == .userStateRefused)
   }
 
   @Test(arguments: [false, true])
@@ -180,7 +180,7 @@ struct LinkTests {
       user: Venue.customer, version: 1, name: name, secrets: UserTests.secrets)
     let link = try #require(try issue(to: Venue.customer, by: Venue.insider, Self.desk, venue))
     if isUsed { #expect(use(link, venue) == nil) }
-    venue.world.run(.people(.reseal(Reseal(keys: [], logins: [login]))))
+    venue.world.run(.users(.reseal(Reseal(keys: [], logins: [login]))))
     let isMoved = try venue.user(Venue.customer).name == name
     #expect(isMoved == !isUsed)
   }

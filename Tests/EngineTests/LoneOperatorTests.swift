@@ -18,8 +18,8 @@ private struct InsiderCommands {
   /// The codec tests' samples. Nodes, not operators, choose the contents of the two reseal commands.
   private static let samples: [Command] = CodecTests.everyCommand().map { command in
     switch command {
-    case .people(.reseal): .people(.reseal(Reseal()))
-    case .people(.setSecret): .people(.setSecret(.first))
+    case .users(.reseal): .users(.reseal(Reseal()))
+    case .users(.setSecret): .users(.setSecret(.first))
     case .proven(let proven): proven.command
     default: command
     }
@@ -59,7 +59,7 @@ private struct InsiderCommands {
     confirmed.confirmedStep = 1
     let userCommands: [UserCommand] = [
       .setCredentials(confirmed),
-      .setCredentials(credentials), .setProfile(target, profile: [9]), .erasePerson(target),
+      .setCredentials(credentials), .setProfile(target, profile: [9]), .eraseUser(target),
       .endSessions(EndSessions(user: target, which: .all)), .setPolicy(.standard),
       UserTests.login(target.value, World.start),
       .issueLink(IssueLink(user: target, version: 1, details: "")),
@@ -67,8 +67,8 @@ private struct InsiderCommands {
     // The insider locks themselves rarely, because that ends their part of the run.
     let locked = UserID(UInt64(random.pick(1...(random.chance(10) ? 7 : 6))))
     var commands = changes.map { ApprovalVenue.set(target, $0) }
-    commands += users.map { .people(.addPerson($0)) }
-    commands += userCommands.map { .people($0) }
+    commands += users.map { .users(.addUser($0)) }
+    commands += userCommands.map { .users($0) }
     commands += [ApprovalVenue.set(locked, .state(.locked)), ApprovalVenue.service(name)]
     commands += [ApprovalVenue.set(UserID(UInt64(random.pick(1...2))), .state(.locked))]
     return commands
@@ -119,7 +119,7 @@ private struct InsiderCommands {
     let variants: [FundsCommand] = [
       .payOut(named), .setNetwork(exact), .setNetwork(network), .bookTransfer(transfer),
     ]
-    return (funds + variants).map { .money($0) } + others
+    return (funds + variants).map { .funds($0) } + others
   }
 
   /// Returns a customer's account, one that the insider may have opened, or the fee account.
@@ -224,7 +224,7 @@ private struct BreachChecker {
     for step in 0..<200 {
       var command = commands.next()
       if let number = proposals.last, commands.random.chance(10) {
-        command = .people(.decide(Decide(proposal: number, agrees: true)))
+        command = .users(.decide(Decide(proposal: number, agrees: true)))
       }
       let reply: Reply
       if commands.random.chance(25) {
@@ -235,7 +235,7 @@ private struct BreachChecker {
         reply = try venue.send(command, as: user, withCode: commands.random.chance(90))
       }
       switch reply {
-      case .person(let id, _): users.append(id)
+      case .user(let id, _): users.append(id)
       case .account(_, let key), .key(let key): keys.append(key)
       case .proposed(let number): proposals.append(number)
       default: break
@@ -271,7 +271,7 @@ private struct BreachChecker {
   @Test func `the insider sends every kind of command that the codec decodes`() throws {
     var commands = InsiderCommands(random: SeededRandom(test: 1))
     let proof = Proof(version: 1, factor: .password)
-    let proven = Command.proven(ProvenCommand(proof: proof, command: .people(.useSession)))
+    let proven = Command.proven(ProvenCommand(proof: proof, command: .users(.useSession)))
     var (sent, families) = (Set<[UInt16]>(), Set<UInt16>())
     for command in commands.all() + [proven] {
       var writer = ByteWriter()
@@ -280,7 +280,7 @@ private struct BreachChecker {
       let kind = try reader.u16()
       sent.insert([kind])
       switch command {
-      case .people, .money:
+      case .users, .funds:
         families.insert(kind)
         sent.insert([kind, UInt16(writer.bytes[4])])
       default: break

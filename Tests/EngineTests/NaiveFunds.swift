@@ -72,33 +72,33 @@ struct NaiveFunds {
   ) throws(Rejected) -> Reply {
     switch command {
     case .moveWithdrawal(let move): return try self.move(move, user, stamp)
-    case .people(.setPerson(let set)): return change(set, stamp)
-    case .money(.setNetwork(let network)):
+    case .users(.setUser(let set)): return change(set, stamp)
+    case .funds(.setNetwork(let network)):
       networks.removeAll { $0.asset == network.asset && $0.name == network.name }
       networks.append(network)
-    case .money(.setAllowances(let new)):
+    case .funds(.setAllowances(let new)):
       for allowance in new {
         allowances.removeAll { $0.asset == allowance.asset && $0.level == allowance.level }
         allowances.append(allowance)
       }
-    case .money(.addPayee(let add)): return try self.add(add, stamp, record)
-    case .money(.removePayee(let account, let number)):
+    case .funds(.addPayee(let add)): return try self.add(add, stamp, record)
+    case .funds(.removePayee(let account, let number)):
       let count = payees.count
       payees.removeAll { $0.account == account && $0.number == number }
       try check(payees.count < count, or: .payeeUnknown)
-    case .money(.payOut(let pay)): return try withdraw(pay, stamp)
-    case .money(.claim(let id)): return try claim(id, user, stamp)
-    case .money(.release(let id, _)): return try release(id, stamp)
-    case .money(.addAddresses(let add)):
+    case .funds(.payOut(let pay)): return try withdraw(pay, stamp)
+    case .funds(.claim(let id)): return try claim(id, user, stamp)
+    case .funds(.release(let id, _)): return try release(id, stamp)
+    case .funds(.addAddresses(let add)):
       for address in add.addresses where !addresses.contains(where: { $0.address == address }) {
         addresses.append(
           DepositAddress(account: .operator, network: add.network, address: address, tag: ""))
       }
       return .stock(UInt32(addresses.count { $0.account == .operator }))
-    case .money(.takeAddress(let account, _)): return try take(account)
-    case .money(.reportDeposit(let report)):
+    case .funds(.takeAddress(let account, _)): return try take(account)
+    case .funds(.reportDeposit(let report)):
       return try reportAnySpelling(report, stamp)
-    case .money(.clearReversal(let id, _)):
+    case .funds(.clearReversal(let id, _)):
       try check(reversals.contains { $0.id == id }, or: .reversalUnknown)
       for at in reversals.indices where reversals[at].id == id { reversals[at].isCleared = true }
     default: throw Rejected(reason: .permissionMissing)
@@ -173,7 +173,7 @@ struct NaiveFunds {
     let level = isOver ? max(1, owner.level) - 1 : owner.level
     let allowance = allowances.last { $0.asset == pay.asset && $0.level == level }
     try check(terms.takesWithdrawals && allowance?.amount ?? 0 > 0, or: .networkClosed)
-    try check(!owner.isLocked, or: .personStateRefused)
+    try check(!owner.isLocked, or: .userStateRefused)
     try check(stamp >= owner.heldUntil, or: .withdrawalsHeld)
     let payee = payees.first {
       $0.account == pay.account && $0.network == pay.network && $0.address == pay.address

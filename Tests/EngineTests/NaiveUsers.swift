@@ -68,12 +68,12 @@ struct NaiveUsers {
     try checkPermit(command, key, actor, isProven: proof != nil)
     // A link has no session, so the code must belong to the link's user.
     var prover = actor
-    if key == .edge, case .people(.setCredentials(let set)) = command {
+    if key == .edge, case .users(.setCredentials(let set)) = command {
       prover = try at(set.user)
     }
     if let proof {
       guard let prover else { throw Rejected() }
-      if case .people(.setCredentials(let set)) = command, case .factor = set.change,
+      if case .users(.setCredentials(let set)) = command, case .factor = set.change,
         set.confirmedStep != 0, proof.factor == .password
       {
         // The start of the setup consumed the old factor's code.
@@ -93,9 +93,9 @@ struct NaiveUsers {
 
   private func isRecorded(_ command: Command, _ reply: Reply) -> Bool {
     switch command {
-    case .people(.useSession), .people(.bookMail), .people(.reseal), .people(.identity(.reseal)):
+    case .users(.useSession), .users(.bookMail), .users(.reseal), .users(.identity(.reseal)):
       false
-    case .people(.bookAttempt(let book)):
+    case .users(.bookAttempt(let book)):
       reply == .wait(until: 0) && (tries[book.subject]?.count ?? 1) % 5 == 0
     default: true
     }
@@ -110,7 +110,7 @@ struct NaiveUsers {
       guard policy.requiresUsers else { return }
       switch command {
       case .setSymbolStatus: return
-      case .people(.addPerson(let add)) where add.roles == .admin:
+      case .users(.addUser(let add)) where add.roles == .admin:
         return try check(
           !users.contains { $0.roles.contains(.admin) && $0.state == .active }
             || activeApprovers.count <= Int(policy.approvalsRequired))
@@ -135,10 +135,10 @@ struct NaiveUsers {
   private func checkStrictRoles(_ command: Command, _ actor: User) throws {
     let target: UserID
     switch command {
-    case .people(.addPerson(let add)) where add.level > 0:
+    case .users(.addUser(let add)) where add.level > 0:
       return try check(!actor.roles.isDisjoint(with: [.risk, .admin]))
-    case .people(.endSessions(let end)): target = end.user
-    case .people(.setPerson(let set)):
+    case .users(.endSessions(let end)): target = end.user
+    case .users(.setUser(let set)):
       if case .isWatched = set.change { return }
       target = set.user
     default: return
@@ -157,19 +157,19 @@ struct NaiveUsers {
     case .setSymbolStatus: return ([.risk, .admin], false, false, false, false)
     case .deposit: return (.treasury, true, false, false, false)
     case .createKey: return (.admin, true, true, true, false)
-    case .people(.bookAttempt), .people(.bookMail), .people(.openSession),
-      .people(.identity(.signUp)), .people(.identity(.logIn)):
+    case .users(.bookAttempt), .users(.bookMail), .users(.openSession),
+      .users(.identity(.signUp)), .users(.identity(.logIn)):
       return ([], false, false, false, true)
-    case .people(.useSession): return (.all, false, true, false, true)
-    case .people(.endSessions): return (.all, false, true, false, true)
-    case .people(.addPerson(let add)):
+    case .users(.useSession): return (.all, false, true, false, true)
+    case .users(.endSessions): return (.all, false, true, false, true)
+    case .users(.addUser(let add)):
       return add.owner == .newAccount
         ? (desk, false, false, false, true) : (.admin, true, false, false, false)
-    case .people(.identity(.link)), .people(.identity(.unlink)):
+    case .users(.identity(.link)), .users(.identity(.unlink)):
       return ([], true, true, true, false)
-    case .people(.setCredentials): return (.all, true, true, true, true)
-    case .people(.erasePerson), .people(.setPolicy): return (.admin, true, false, false, false)
-    case .people(.setPerson(let set)):
+    case .users(.setCredentials): return (.all, true, true, true, true)
+    case .users(.eraseUser), .users(.setPolicy): return (.admin, true, false, false, false)
+    case .users(.setUser(let set)):
       switch set.change {
       case .state(.locked): return (desk, false, true, false, true)
       case .state(.closed): return (desk, true, true, true, false)
@@ -216,7 +216,7 @@ struct NaiveUsers {
     _ proof: Proof, _ actor: Int, _ stamp: Int64, _ command: Command? = nil
   ) {
     var hasOtherCodes = false
-    if case .people(.setCredentials(let set)) = command {
+    if case .users(.setCredentials(let set)) = command {
       switch set.change {
       case .factor, .codes: hasOtherCodes = true
       default: break
@@ -276,7 +276,7 @@ struct NaiveUsers {
         withdrawalKeys.append(create.account)
       }
       return .key(.admin)
-    case .people(let command): return try execute(command, key, actor, stamp)
+    case .users(let command): return try execute(command, key, actor, stamp)
     default: throw Rejected()
     }
   }
@@ -288,7 +288,7 @@ struct NaiveUsers {
     case .setSecret, .reseal: return .done
     case .identity(let command): return try execute(identity: command, key, actor, stamp)
     case .bookAttempt(let book): return try self.book(book, stamp)
-    case .addPerson(let add): return try self.add(add, stamp)
+    case .addUser(let add): return try self.add(add, stamp)
     case .openSession(let open): return try self.open(open, stamp)
     case .useSession:
       guard let at = sessions.firstIndex(where: { $0.id == key }) else { throw Rejected() }
@@ -306,8 +306,8 @@ struct NaiveUsers {
         sessions.removeAll { $0.user == end.user }
       }
     case .setCredentials(let set): try change(set, key, actor, stamp)
-    case .setPerson(let set): try change(set, actor, stamp)
-    case .erasePerson(let id):
+    case .setUser(let set): try change(set, actor, stamp)
+    case .eraseUser(let id):
       let at = try at(id)
       if users[at].state == .erased { return .done }
       try check(users[at].state == .closed && isEmpty(users[at]))
@@ -416,7 +416,7 @@ struct NaiveUsers {
       roles: add.roles, level: add.level, createdAt: stamp)
     take(add.secrets, &user)
     users.append(user)
-    return .person(user.id, account)
+    return .user(user.id, account)
   }
 
   private func take(_ secrets: UserSecrets, _ user: inout User) {

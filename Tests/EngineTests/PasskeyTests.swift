@@ -66,7 +66,7 @@ struct PasskeyTests {
     mutating func logIn(_ proof: Proof) -> Rejection? {
       let open = OpenSession(
         user: id, proof: proof, scope: .customer, token: .none, device: [], subject: .none)
-      let reply = world.run(.people(.openSession(open)), key: .edge)
+      let reply = world.run(.users(.openSession(open)), key: .edge)
       if case .key(let new) = reply { session = new }
       return reply.rejection
     }
@@ -75,7 +75,7 @@ struct PasskeyTests {
       -> Rejection?
     {
       let set = SetCredentials(user: id, version: proof.version, change: change)
-      let proven = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
+      let proven = ProvenCommand(proof: proof, command: .users(.setCredentials(set)))
       return world.run(.proven(proven), key: key ?? session).rejection
     }
 
@@ -122,7 +122,7 @@ struct PasskeyTests {
 
     /// Has operators declare the factors lost, and waits until they expire.
     mutating func loseFactors() -> Rejection? {
-      let rejection = world.run(.people(.setPerson(SetUser(user: id, change: .factorEnds(true)))))
+      let rejection = world.run(.users(.setUser(SetUser(user: id, change: .factorEnds(true)))))
         .rejection
       world.stamp += 25 * hour
       return rejection
@@ -179,7 +179,7 @@ struct PasskeyTests {
     try customer.addPasskey()
     let (user, stamp) = (try customer.reloaded(), customer.world.stamp)
     #expect(user.heldUntil > stamp + 23 * Self.hour)
-    let rejection = customer.world.run(.people(.useSession), key: other).rejection
+    let rejection = customer.world.run(.users(.useSession), key: other).rejection
     #expect(rejection == .sessionUnknown)
   }
 
@@ -202,11 +202,11 @@ struct PasskeyTests {
     try customer.addPasskey()
     _ = customer.loseFactors()
     let rejections = [false, true].map {
-      customer.world.run(.people(.setPerson(SetUser(user: Self.id, change: .factorEnds($0)))))
+      customer.world.run(.users(.setUser(SetUser(user: Self.id, change: .factorEnds($0)))))
         .rejection
     }
     let (user, stamp) = (try customer.reloaded(), customer.world.stamp)
-    #expect(rejections == [.personStateRefused, nil] && !user.needsCode(at: stamp))
+    #expect(rejections == [.userStateRefused, nil] && !user.needsCode(at: stamp))
   }
 
   @Test func `erasure removes the passkeys`() throws {

@@ -14,7 +14,7 @@ struct RecoveryTests {
     let recover = RecoverUser(
       user: user, version: version, name: ShortHash(bits: name), key: [4], profile: [6], before: [7]
     )
-    return .people(.recover(recover))
+    return .users(.recover(recover))
   }
 
   private let venue: ApprovalVenue
@@ -69,14 +69,14 @@ struct RecoveryTests {
   {
     #expect(
       venue.world.run(Self.recover(version: try venue.user(customer).version)).rejection
-        == .personStateRefused)
+        == .userStateRefused)
     let operatorVersion = try lock(ApprovalVenue.support)
     #expect(
       venue.world.run(Self.recover(ApprovalVenue.support, version: operatorVersion)).rejection
-        == .personStateRefused)
+        == .userStateRefused)
     let version = try lock(customer)
     #expect(venue.world.run(Self.recover(version: version + 1)).rejection == .proposalOutdated)
-    #expect(venue.world.run(Self.recover(version: version, name: 1_000)).rejection == .personExists)
+    #expect(venue.world.run(Self.recover(version: version, name: 1_000)).rejection == .userExists)
     #expect(try venue.user(customer).state == .locked)
   }
 }

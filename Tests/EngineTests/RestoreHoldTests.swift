@@ -39,7 +39,7 @@ struct RestoreHoldTests {
   private func confirm(_ step: ConfirmRestore.Step, _ venue: Venue? = nil) throws -> Command {
     let network = step == .network || step == .deposits ? Self.name : ""
     let epoch = try Self.epoch(&(venue ?? self.venue).world)
-    return .money(
+    return .funds(
       .custody(.confirmRestore(ConfirmRestore(epoch: epoch, step: step, network: network))))
   }
 
@@ -48,7 +48,7 @@ struct RestoreHoldTests {
   ) -> Command {
     var request = HoldLease(network: name, holder: holder, process: process, seconds: 600)
     change(&request)
-    return .money(.custody(.holdLease(request)))
+    return .funds(.custody(.holdLease(request)))
   }
 
   private static func sent(_ id: String, _ transaction: String) -> Command {
@@ -56,7 +56,7 @@ struct RestoreHoldTests {
   }
 
   private static func report(_ transaction: String) -> Command {
-    .money(.reportDeposit(FundsTests.report(transaction, 50, at: "stock1", seen: 3)))
+    .funds(.reportDeposit(FundsTests.report(transaction, 50, at: "stock1", seen: 3)))
   }
 
   private func connect(_ command: Command) throws -> Rejection? {
@@ -77,7 +77,7 @@ struct RestoreHoldTests {
     try restore(venue)
     let steps: [Command] = [
       Venue.move("requested", .rejected), Venue.move("large", .cancelled),
-      Venue.move("sent", .failed), .money(.claim(id: "approved")), Self.sent("approved", "aa"),
+      Venue.move("sent", .failed), .funds(.claim(id: "approved")), Self.sent("approved", "aa"),
     ]
     for confirmed in [ConfirmRestore.Step.deposits, .manual, .access] {
       #expect(venue.world.run(try confirm(confirmed)) == .done)
@@ -100,7 +100,7 @@ struct RestoreHoldTests {
   @Test func `a connector claims and confirms only while it reconciles`() throws {
     try restore(venue)
     let steps = [
-      .money(.claim(id: "approved")), Self.sent("approved", "aa"), try confirm(.network),
+      .funds(.claim(id: "approved")), Self.sent("approved", "aa"), try confirm(.network),
     ]
     #expect(try connect(Self.lease("a", 1)) == nil)
     #expect(try steps.map(connect) == [.restoreUnconfirmed, .restoreUnconfirmed, .roleMissing])
@@ -133,7 +133,7 @@ struct RestoreHoldTests {
     let first = try confirm(.network, strict)
     #expect(try strict.send(first, as: Venue.support).rejection == .roleMissing)
     try strict.send(first, as: Venue.treasurer)
-    let claim = Command.money(.claim(id: "approved"))
+    let claim = Command.funds(.claim(id: "approved"))
     #expect(try strict.send(claim, as: Venue.connector).rejection == .restoreUnconfirmed)
 
     try restore(venue)
@@ -163,11 +163,11 @@ struct RestoreHoldTests {
     let before = free
     var network = FundsTests.network
     network.takesDeposits = false
-    for command in [Self.report("t"), .money(.setNetwork(network)), try confirm(.network)] {
+    for command in [Self.report("t"), .funds(.setNetwork(network)), try confirm(.network)] {
       #expect(venue.world.run(command).rejection == nil && free == before)
     }
     #expect(venue.records.contains { $0.note.details.hasSuffix("reason=notCreditable") })
-    #expect(venue.world.run(.money(.setNetwork(FundsTests.network))) == .done && free == before)
+    #expect(venue.world.run(.funds(.setNetwork(FundsTests.network))) == .done && free == before)
     let release = BankTransferTests.review("t", output: 1, on: network.name, .release)
     #expect(venue.world.run(release).rejection == nil && free == before + 50)
   }
@@ -215,7 +215,7 @@ struct RestoreHoldTests {
     var network = FundsTests.network
     (network.name, network.addressFormat, network.sharedAddress) = ("SEPA", "iban", "own")
     network.isDefault = false
-    #expect(venue.world.run(.money(.setNetwork(network))) == .done)
+    #expect(venue.world.run(.funds(.setNetwork(network))) == .done)
     #expect(try connect(Self.lease("a", 1) { $0.network = "SEPA" }) == .networkForbidden)
   }
 

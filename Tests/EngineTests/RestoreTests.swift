@@ -37,7 +37,7 @@ extension World {
     world.begin(
       World.setUp() + [
         .setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier])),
-        .people(UserTests.add(ShortHash(bits: 1), .newAccount)),
+        .users(UserTests.add(ShortHash(bits: 1), .newAccount)),
         World.limit(0, .sell, 1_000_000, at: 10_000, id: "kept"),
         World.limit(1, .buy, 100, at: 10_000, id: "filled"),
       ])
@@ -62,7 +62,7 @@ extension World {
       name: "new\(world.stamp)", permissions: .trade, limits: .standard, apiKey: "k\(world.stamp)",
       sealedSecret: [1])
     if case .account(let id, let own) = run(.createAccount(create)) { (account, key) = (id, own) }
-    _ = run(.people(UserTests.add(ShortHash(bits: UInt128(world.stamp)), .account(account))))
+    _ = run(.users(UserTests.add(ShortHash(bits: UInt128(world.stamp)), .account(account))))
     _ = run(
       .deposit(
         ManualMovement(account: account, asset: World.quote, amount: 1 << 30, id: "\(world.stamp)"))
@@ -82,8 +82,8 @@ extension World {
     switch event {
     case .accountChanged(let account): [("account", account.id.value)]
     case .keyChanged(let key): [("key", key.id.value)]
-    case .people(.personChanged(let user)): [("user", user.id.value)]
-    case .people(.recorded(let record)): [("record", record.number)]
+    case .users(.userChanged(let user)): [("user", user.id.value)]
+    case .users(.recorded(let record)): [("record", record.number)]
     case .orderAccepted(let order): [("order", UInt64(order.id.value))]
     case .trade(let trade): [("trade", UInt64(trade.id.value))]
     case .levelChanged(let change): [("depth", UInt64(change.updateID))]
@@ -135,7 +135,7 @@ extension World {
     #expect(SerialID.ordinal(of: next.value) == lost.value)
     let deposit = ManualMovement(account: lost, asset: World.quote, amount: 1, id: "lost")
     #expect(world.run(.deposit(deposit)) == .rejected(.accountUnknown))
-    #expect(world.run(.people(.erasePerson(UserID(2)))) == .rejected(.personUnknown))
+    #expect(world.run(.users(.eraseUser(UserID(2)))) == .rejected(.userUnknown))
     #expect(world.exchange.account(of: KeyID(4)) == nil)
     #expect(world.exchange.account(of: KeyID(3)) == World.account(2))
   }
@@ -148,12 +148,12 @@ extension World {
   }
 
   @Test func `a link for a lost version of a user's credentials stays invalid`() throws {
-    let link = Command.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: "")))
+    let link = Command.users(.issueLink(IssueLink(user: UserID(1), version: 1, details: "")))
     var versions: Set<UInt32> = [1, 2]
     for second in 0..<2 as Range<Int64> {
       var world = try World(restoring: Self.backup(), at: Self.later + second * 1_000_000)
       #expect(world.run(link) == .done)
-      for case .people(.personChanged(let user)) in world.lastEvents {
+      for case .users(.userChanged(let user)) in world.lastEvents {
         versions.insert(user.version)
       }
     }
@@ -200,10 +200,10 @@ extension World {
     #expect(isErased && !cancels(erasure.events) && !cancels(world.lastEvents))
     let epoch = try RestoreHoldTests.epoch(&world)
     let confirm = ConfirmRestore(epoch: epoch, step: .network, network: FundsTests.network.name)
-    #expect(world.run(.money(.custody(.confirmRestore(confirm)))) == .done)
+    #expect(world.run(.funds(.custody(.confirmRestore(confirm)))) == .done)
     #expect(cancels(world.lastEvents))
     let take = FundsCommand.takeAddress(World.account(1), network: FundsTests.network.name)
-    #expect(world.run(.money(take)) == .rejected(.addressesOut))
+    #expect(world.run(.funds(take)) == .rejected(.addressesOut))
   }
 
   @Test func `the first entry reports the first index that was recorded, once`() throws {

@@ -14,26 +14,26 @@ import Wire
     world.begin()
     var policy = UserPolicy.standard
     (policy.retentionDays, policy.auditDays) = (keepDays, auditDays)
-    world.run(.people(.setPolicy(policy)))
+    world.run(.users(.setPolicy(policy)))
     return world
   }
 
   @Test func `a closed customer is erased when the retention period ends, and not before`() {
     var world = world(keepDays: 10)
     for name in 1...2 as ClosedRange<UInt128> {
-      world.run(.people(UserTests.add(ShortHash(bits: name), .newAccount)))
+      world.run(.users(UserTests.add(ShortHash(bits: name), .newAccount)))
     }
     let close = SetUser(user: UserID(1), change: .state(.closed))
-    world.run(.people(.setPerson(close)))
-    let erase = Command.people(.erasePerson(UserID(1)))
+    world.run(.users(.setUser(close)))
+    let erase = Command.users(.eraseUser(UserID(1)))
     world.stamp += 9 * Self.day
-    #expect(world.run(erase) == .rejected(.personKept))
+    #expect(world.run(erase) == .rejected(.userKept))
     world.stamp += Self.day
     world.run(.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt)))
     var states: [UserID: User.State] = [:]
     var actions: [String] = []
-    for case .people(let event) in world.lastEvents {
-      if case .personChanged(let user) = event { states[user.id] = user.state }
+    for case .users(let event) in world.lastEvents {
+      if case .userChanged(let user) = event { states[user.id] = user.state }
       if case .recorded(let record) = event { actions.append(record.note.action) }
     }
     #expect(states == [UserID(1): .erased] && actions == ["symbol.status", "person.erase"])
@@ -41,9 +41,9 @@ import Wire
 
   @Test func `a customer with a pending deposit is not erased`() {
     var world = world()
-    world.run(.money(.setNetwork(FundsTests.network)))
-    let added = world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
-    guard case .person(let user, let account) = added else {
+    world.run(.funds(.setNetwork(FundsTests.network)))
+    let added = world.run(.users(UserTests.add(ShortHash(bits: 1), .newAccount)))
+    guard case .user(let user, let account) = added else {
       Issue.record("no customer: \(added)")
       return
     }
@@ -53,13 +53,13 @@ import Wire
         AddAddresses(network: FundsTests.network.name, addresses: ["a1"])),
       .takeAddress(account, network: FundsTests.network.name), .reportDeposit(deposit),
     ] {
-      #expect(world.run(.money(command)).rejection == nil, "\(command)")
+      #expect(world.run(.funds(command)).rejection == nil, "\(command)")
     }
-    world.run(.people(.setPerson(SetUser(user: user, change: .state(.closed)))))
-    let erase = Command.people(.erasePerson(user))
-    #expect(world.run(erase) == .rejected(.personStateRefused))
+    world.run(.users(.setUser(SetUser(user: user, change: .state(.closed)))))
+    let erase = Command.users(.eraseUser(user))
+    #expect(world.run(erase) == .rejected(.userStateRefused))
     deposit.isGone = true
-    #expect(world.run(.money(.reportDeposit(deposit))).rejection == nil)
+    #expect(world.run(.funds(.reportDeposit(deposit))).rejection == nil)
     #expect(world.run(erase) == .done)
   }
 
@@ -68,11 +68,11 @@ import Wire
   {
     var world = world()
     let (account, session) = FundsTests.open(&world, user: 1)
-    world.run(.money(.addAddresses(.init(network: FundsTests.network.name, addresses: ["a1"]))))
-    world.run(.money(.takeAddress(account, network: FundsTests.network.name)))
+    world.run(.funds(.addAddresses(.init(network: FundsTests.network.name, addresses: ["a1"]))))
+    world.run(.funds(.takeAddress(account, network: FundsTests.network.name)))
     let first = ManualMovement(account: account, asset: World.base, amount: 7, id: "first")
     let next = ManualMovement(account: account, asset: World.base, amount: 7, id: "next")
-    let payOut = Command.money(.payOut(FundsTests.pay(account, 10, "next")))
+    let payOut = Command.funds(.payOut(FundsTests.pay(account, 10, "next")))
     let others: [Command] = [
       .deposit(next), .withdraw(next),
       .transfer(
@@ -81,13 +81,13 @@ import Wire
         .init(
           account: account, asset: World.base, amount: 7, fee: 0, network: "", address: "there",
           id: "asked")),
-      .money(.reportDeposit(FundsTests.report("t1", 50, at: "a1", seen: 3))),
+      .funds(.reportDeposit(FundsTests.report("t1", 50, at: "a1", seen: 3))),
     ]
     world.run(.deposit(first))
     var policy = world.exchange.policy
     for (room, rejectionReason) in [(0, Rejection?.some(.movementsFull)), (others.count + 1, nil)] {
       policy.movementsMax = UInt32(world.exchange.movementsCount + room)
-      #expect(world.run(.people(.setPolicy(policy))) == .done)
+      #expect(world.run(.users(.setPolicy(policy))) == .done)
       world.collect()
       world.exchange = try Exchange(loading: world.rows)
       for command in others {
@@ -113,7 +113,7 @@ import Wire
       let status: SymbolStatus = turn.isMultiple(of: 2) ? .halt : .trading
       let command = Command.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: status))
       plain.run(command)
-      for case .people(let event) in plain.lastEvents {
+      for case .users(let event) in plain.lastEvents {
         if case .recorded(let record) = event { hashes[record.number] = record.hash }
         if case .trailCut(let cut) = event { cuts.append(cut) }
       }

@@ -22,47 +22,47 @@ extension ScenarioVenue {
   /// Runs a customer funds command. Returns `nil` if the line is not one.
   mutating func dispatch(funds first: String, _ tokens: inout Tokens) throws -> [String]? {
     switch first {
-    case "network": return try apply(.money(.setNetwork(network(&tokens))))
+    case "network": return try apply(.funds(.setNetwork(network(&tokens))))
     case "allowance":
       let asset = try assetNamed(tokens.word("an asset"), tokens)
       let level = UInt8(try tokens.number())
       return try apply(
-        .money(
+        .funds(
           .setAllowances([
             Allowance(asset: asset.id, level: level, amount: tokens.amount(asset.scale))
           ])))
     case "holding":
       let asset = try assetNamed(tokens.word("an asset"), tokens)
       return try apply(
-        .money(.reportHolding(asset: asset.id, amount: tokens.amount(asset.scale))))
+        .funds(.reportHolding(asset: asset.id, amount: tokens.amount(asset.scale))))
     case "addresses":
       var add = AddAddresses(network: try tokens.word("a network"), addresses: [])
       while tokens.next != nil { add.addresses.append(try tokens.word()) }
-      return try apply(.money(.addAddresses(add)))
+      return try apply(.funds(.addAddresses(add)))
     case "address":
       let account = try accountNamed(tokens.word("whose"), tokens)
-      return try apply(.money(.takeAddress(account, network: tokens.word("a network"))))
+      return try apply(.funds(.takeAddress(account, network: tokens.word("a network"))))
     case "payee":
       let account = try accountNamed(tokens.word("whose"), tokens)
       let asset = try assetNamed(tokens.word("an asset"), tokens)
       let address = try tokens.word("an address")
       return try apply(
-        .money(
+        .funds(
           .addPayee(
             AddPayee(
               account: account, asset: asset.id, network: asset.name, address: address,
               tag: tag(&tokens), label: [1]))))
     case "forget":
       let account = try accountNamed(tokens.word("whose"), tokens)
-      return try apply(.money(.removePayee(account, number: UInt64(tokens.number()))))
+      return try apply(.funds(.removePayee(account, number: UInt64(tokens.number()))))
     case "pay": return try pay(&tokens)
-    case "claim": return try apply(.money(.claim(id: tokens.word("an id"))))
-    case "release": return try apply(.money(.release(id: tokens.word("an id"))))
+    case "claim": return try apply(.funds(.claim(id: tokens.word("an id"))))
+    case "release": return try apply(.funds(.release(id: tokens.word("an id"))))
     case "clear":
       let first = ReportDeposit(
         network: try tokens.word("a network"), transaction: try tokens.word("a transaction"),
         output: 0, address: "", tag: "", asset: AssetID(0), amount: 0, confirmations: 0)
-      return try apply(.money(.clearReversal(id: first.id)))
+      return try apply(.funds(.clearReversal(id: first.id)))
     case "arrives": return try reportDeposit(&tokens)
     default: return nil
     }
@@ -116,7 +116,7 @@ extension ScenarioVenue {
     let tag = try tag(&tokens)
     guard tokens.take("id") else { throw tokens.fail("an id is missing") }
     return try apply(
-      .money(
+      .funds(
         .payOut(
           PayOut(
             account: account, asset: asset.id, amount: amount, network: asset.name,
@@ -134,7 +134,7 @@ extension ScenarioVenue {
     report.tag = try tag(&tokens)
     if tokens.take("seen") { report.confirmations = UInt32(try tokens.number()) }
     report.isGone = tokens.take("gone")
-    return try apply(.money(.reportDeposit(report)))
+    return try apply(.funds(.reportDeposit(report)))
   }
 
   // MARK: Telling

@@ -74,8 +74,8 @@ extension ScenarioVenue {
       .symbolChanged, .accountChanged, .keyChanged, .feeScheduleChanged, .customerChanged,
       .restored:
       break
-    case .people(let event): describe(event, &lines)
-    case .money(let event): describe(event, &lines)
+    case .users(let event): describe(event, &lines)
+    case .funds(let event): describe(event, &lines)
     }
   }
 
@@ -207,7 +207,7 @@ enum ScenarioCodes {
     case .amendIncreases, .amendChangesNothing, .amendPendingProceeds, .filterMaxAmendments: -2038
     case .amountInvalid, .invalidDefinition, .assetUnknown, .permissionsExceedAccount: -1130
     case .accountExists, .apiKeyExists, .assetExists, .symbolExists, .fundsIDReused,
-      .genesisRepeated, .levelRefused:
+      .genesisRepeated, .behaviourRefused:
       -1020
     default: -2010
     }

@@ -36,7 +36,7 @@ extension ScenarioVenue {
   /// Runs a user command. Returns `nil` if the line is not one.
   mutating func dispatch(users first: String, _ tokens: inout Tokens) throws -> [String]? {
     switch first {
-    case "person": return try addPerson(&tokens)
+    case "person": return try addUser(&tokens)
     case "try":
       let name = try tokens.word("whose login")
       return try by(.edge, .bookAttempt(BookAttempt(subject: Self.hash(name))))
@@ -45,27 +45,27 @@ extension ScenarioVenue {
       return try by(.edge, .bookMail(Self.hash("mail " + name)))
     case "mailed": return try by(.edge, .noteMailed(UInt64(try tokens.number())))
     case "notice":
-      guard !tokens.take("none") else { return try apply(.people(.setNotice(nil))) }
+      guard !tokens.take("none") else { return try apply(.users(.setNotice(nil))) }
       let notice = VenueNotice(
         text: try tokens.word("a text"), begins: world.stamp, ends: world.stamp + 3_600_000_000,
         stops: tokens.take("stops"))
-      return try apply(.people(.setNotice(notice)))
+      return try apply(.users(.setNotice(notice)))
     case "login": return try login(&tokens)
     case "as": return try asUser(&tokens)
     case "password", "factor", "codes", "rename": return try credentials(first, &tokens)
-    case "state", "roles", "grade", "hold", "lost", "watch": return try setPerson(first, &tokens)
+    case "state", "roles", "grade", "hold", "lost", "watch": return try setUser(first, &tokens)
     case "agree":
       return try apply(
-        .people(.decide(Decide(proposal: UInt64(tokens.number()), agrees: true))))
+        .users(.decide(Decide(proposal: UInt64(tokens.number()), agrees: true))))
     case "cancel":
       let account = try accountNamed(tokens.word("whose order"), tokens)
       return try apply(cancel(account, &tokens), key: .admin)
-    case "erase": return try apply(.people(.erasePerson(user(&tokens))))
+    case "erase": return try apply(.users(.eraseUser(user(&tokens))))
     case "end":
       let id = try user(&tokens)
       let which: EndSessions.Which = tokens.take("others") ? .allBut(users.key ?? .edge) : .all
       if which == .all, !tokens.take("all") { throw tokens.fail("all or others is missing") }
-      return try apply(.people(.endSessions(EndSessions(user: id, which: which))))
+      return try apply(.users(.endSessions(EndSessions(user: id, which: which))))
     case "makes":
       let account = try accountNamed(tokens.word("whose key"), tokens)
       return try apply(
@@ -77,7 +77,7 @@ extension ScenarioVenue {
       var policy = UserPolicy.standard
       policy.requiresUsers = tokens.take("people")
       if tokens.take("others") { policy.approvalsRequired = UInt8(try tokens.number()) }
-      return try apply(.people(.setPolicy(policy)))
+      return try apply(.users(.setPolicy(policy)))
     case "trail": return trail()
     default: return nil
     }
@@ -106,10 +106,10 @@ extension ScenarioVenue {
   }
 
   private mutating func by(_ key: KeyID, _ command: UserCommand) throws -> [String] {
-    try apply(.people(command), key: key)
+    try apply(.users(command), key: key)
   }
 
-  private mutating func addPerson(_ tokens: inout Tokens) throws -> [String] {
+  private mutating func addUser(_ tokens: inout Tokens) throws -> [String] {
     let name = try tokens.word("a name")
     var add = AddUser(
       owner: .none, state: .active, roles: [], level: 0, name: Self.hash(name),
@@ -128,8 +128,8 @@ extension ScenarioVenue {
       }
       _ = try tokens.word()
     }
-    let responses = try apply(.people(.addPerson(add)))
-    if case .person(let id, let account) = lastReply {
+    let responses = try apply(.users(.addUser(add)))
+    if case .user(let id, let account) = lastReply {
       users.names[name] = id
       if add.owner == .newAccount {
         #expect(account == World.account(accounts.count))
@@ -212,10 +212,10 @@ extension ScenarioVenue {
       change = .name(Self.hash(name), profile: [7], before: [])
     }
     let set = SetCredentials(user: id, version: try stored(id).version, change: change)
-    return try apply(.people(.setCredentials(set)))
+    return try apply(.users(.setCredentials(set)))
   }
 
-  private mutating func setPerson(_ what: String, _ tokens: inout Tokens) throws -> [String] {
+  private mutating func setUser(_ what: String, _ tokens: inout Tokens) throws -> [String] {
     let id = try user(&tokens)
     let change: SetUser.Change
     switch what {
@@ -233,14 +233,14 @@ extension ScenarioVenue {
       if !isOn, !tokens.take("off") { throw tokens.fail("on or off is missing") }
       change = what == "lost" ? .factorEnds(isOn) : .isWatched(isOn)
     }
-    return try apply(.people(.setPerson(SetUser(user: id, change: change))))
+    return try apply(.users(.setUser(SetUser(user: id, change: change))))
   }
 
   // MARK: Telling
 
   mutating func describe(_ event: UserEvent, _ lines: inout [String]) {
     switch event {
-    case .personChanged(let user):
+    case .userChanged(let user):
       var tokens = ["person \(name(user.id)) \(user.state)"]
       if user.heldUntil > world.stamp {
         tokens.append("held for \((user.heldUntil - world.stamp) / 3_600_000_000)h")

@@ -212,10 +212,10 @@ import Wire
       .withdraw(ManualMovement(account: World.account(0), asset: World.quote, amount: 5, id: "w")))
     UserTests.createRows(&world)
     FundsTests.createRows(&world)
-    world.run(.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
+    world.run(.users(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
     precondition(world.lastReply == .done)
     world.run(CorrectionTests.correct("c", 1, from: World.account(0), to: .fees))
-    world.run(.people(.setSecret(SecretName(5))))
+    world.run(.users(.setSecret(SecretName(5))))
     let voters = [RestoreMark.Voter(id: 2, address: "host:1")]
     world.beginRestore(
       lastIndex: 9, at: world.stamp,

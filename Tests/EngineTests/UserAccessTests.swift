@@ -28,12 +28,12 @@ import Wire
   }
 
   private static func set(_ user: UInt64, _ change: SetUser.Change) -> Command {
-    .people(.setPerson(SetUser(user: UserID(user), change: change)))
+    .users(.setUser(SetUser(user: UserID(user), change: change)))
   }
 
   private static func invite(_ name: UInt128, to account: AccountID) -> Command {
-    .people(
-      .addPerson(
+    .users(
+      .addUser(
         AddUser(
           owner: .account(account), state: .invited, roles: [], level: 0,
           name: ShortHash(bits: name), secrets: UserSecrets(key: [4]), profile: [5])))
@@ -43,7 +43,7 @@ import Wire
     var policy = UserPolicy.standard
     policy.approvalsRequired = 1
     policy.requiresUsers = requiresUsers
-    #expect(world.run(.people(.setPolicy(policy))) == .done)
+    #expect(world.run(.users(.setPolicy(policy))) == .done)
   }
 
   @Test func `assigning an owner to an existing account requires an admin, a code and an approval`()
@@ -63,9 +63,9 @@ import Wire
     let set = SetCredentials(
       user: UserID(4), version: 1, change: .password(UserTests.secrets))
     let proof = UserTests.code(world.stamp)
-    let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
+    let command = ProvenCommand(proof: proof, command: .users(.setCredentials(set)))
     #expect(world.run(.proven(command), key: .edge) == .done)
-    let login = Command.people(UserTests.login(4, world.stamp, version: 2))
+    let login = Command.users(UserTests.login(4, world.stamp, version: 2))
     #expect(world.run(login, key: .edge) == .rejected(.proofUsed))
   }
 
@@ -74,23 +74,23 @@ import Wire
     world.stamp += 25 * 3_600_000_000
     let set = SetCredentials(
       user: UserID(4), version: 1, change: .password(UserTests.secrets))
-    #expect(world.run(.people(.setCredentials(set)), key: .edge) == .done)
+    #expect(world.run(.users(.setCredentials(set)), key: .edge) == .done)
     let login = OpenSession(
       user: UserID(4), proof: Proof(version: 2, factor: .password), scope: .customer,
       token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
-    #expect(world.run(.people(.openSession(login)), key: .edge).rejection == nil)
+    #expect(world.run(.users(.openSession(login)), key: .edge).rejection == nil)
   }
 
   @Test func `closing a mistaken invitation keeps the account's keys and allows another owner`()
     throws
   {
     let account = World.account(1)
-    #expect(world.run(Self.invite(201, to: account)) == .person(UserID(5), account))
-    #expect(world.run(Self.invite(202, to: account)) == .rejected(.personExists))
+    #expect(world.run(Self.invite(201, to: account)) == .user(UserID(5), account))
+    #expect(world.run(Self.invite(202, to: account)) == .rejected(.userExists))
     #expect(world.run(Self.set(5, .state(.closed))) == .done)
     #expect(world.run(World.limit(1, .buy, 100, at: 10_000, id: "a")).rejection == nil)
-    #expect(world.run(Self.invite(202, to: account)) == .person(UserID(6), account))
-    #expect(world.run(.people(.erasePerson(UserID(5)))) == .done)
+    #expect(world.run(Self.invite(202, to: account)) == .user(UserID(6), account))
+    #expect(world.run(.users(.eraseUser(UserID(5)))) == .done)
     #expect(world.run(World.limit(1, .buy, 100, at: 10_000, id: "b")).rejection == nil)
     #expect(world.exchange.checkInvariants().isEmpty)
     let hash = world.collect()
@@ -109,13 +109,13 @@ import Wire
 
   @Test func `the admin token can invite an admin when too few approvers are left`() {
     setPolicy(requiresUsers: true)
-    let invitation = Command.people(
+    let invitation = Command.users(
       UserTests.add(ShortHash(bits: 201), .none, .admin, state: .invited))
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(world.run(Self.set(2, .state(.locked)), key: sessions[0]) == .done)
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(prove(Self.set(3, .state(.locked)), sessions[0]) == .done)
-    #expect(world.run(invitation) == .person(UserID(5), .operator))
+    #expect(world.run(invitation) == .user(UserID(5), .operator))
   }
 
   @Test func `raising the behaviour version cannot be wrapped in a proof`() {
@@ -135,7 +135,7 @@ import Wire
     for command in [Command.createKey(create), .revokeKey(RevokeKey(apiKey: key))] {
       #expect(world.run(command).rejection == nil)
       let details = world.lastEvents.compactMap { event -> String? in
-        guard case .people(.recorded(let record)) = event else { return nil }
+        guard case .users(.recorded(let record)) = event else { return nil }
         return record.note.details
       }
       #expect(details.count == 1 && details[0].contains("key=01234567..."), "\(details)")

@@ -40,7 +40,7 @@ struct RandomUserCommands {
         ? .newAccount : .account(accounts[Int(random.pick(0...Int64(accounts.count - 1)))])
     }
     let state: User.State = random.chance(70) ? .active : random.chance(50) ? .invited : .pending
-    return .addPerson(
+    return .addUser(
       AddUser(
         owner: owner, state: state, roles: isOperator ? roles() : [], level: 1, name: name(),
         secrets: state == .invited ? UserSecrets(key: [5]) : secrets(factor: random.chance(70)),
@@ -85,18 +85,18 @@ struct RandomUserCommands {
   /// The next command and its key.
   mutating func next(_ naive: NaiveUsers, _ stamp: Int64) -> (Command, KeyID) {
     guard naive.users.count > 5, !random.chance(4) else {
-      return (.people(add(naive.accounts)), .admin)
+      return (.users(add(naive.accounts)), .admin)
     }
     let user = naive.users[Int(random.pick(0...Int64(naive.users.count - 1)))]
     if random.chance(20) {
       return identityCommand(user, naive, stamp)
     }
-    if random.chance(35) { return (.people(login(user, stamp)), .edge) }
+    if random.chance(35) { return (.users(login(user, stamp)), .edge) }
     if random.chance(10) {
-      return (.people(.bookAttempt(BookAttempt(subject: subject(user)))), .edge)
+      return (.users(.bookAttempt(BookAttempt(subject: subject(user)))), .edge)
     }
     if random.chance(5) {
-      return (.people(.bookMail(ShortHash(bits: UInt128(1000 + user.id.value)))), .edge)
+      return (.users(.bookMail(ShortHash(bits: UInt128(1000 + user.id.value)))), .edge)
     }
     let session =
       naive.sessions.isEmpty
@@ -108,17 +108,17 @@ struct RandomUserCommands {
     let target = random.chance(50) ? own : user
     let command: Command
     switch random.pick(0...19) {
-    case 0...3: command = .people(.setCredentials(change(target, stamp)))
-    case 4...8: command = .people(.setPerson(SetUser(user: target.id, change: change())))
-    case 9: command = .people(.endSessions(EndSessions(user: target.id, which: .allBut(key))))
-    case 10: command = .people(.bookAttempt(BookAttempt(session: key)))
-    case 11...12: command = .people(.useSession)
-    case 13: command = .people(.erasePerson(target.id))
+    case 0...3: command = .users(.setCredentials(change(target, stamp)))
+    case 4...8: command = .users(.setUser(SetUser(user: target.id, change: change())))
+    case 9: command = .users(.endSessions(EndSessions(user: target.id, which: .allBut(key))))
+    case 10: command = .users(.bookAttempt(BookAttempt(session: key)))
+    case 11...12: command = .users(.useSession)
+    case 13: command = .users(.eraseUser(target.id))
     case 14:
       var policy = UserPolicy.standard
       policy.requiresUsers = random.chance(60)
       policy.signUp = UserPolicy.SignUp.allCases[Int(random.pick(0...2))]
-      command = .people(.setPolicy(policy))
+      command = .users(.setPolicy(policy))
     case 15: command = .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .trading))
     case 16:
       command = .deposit(
@@ -131,8 +131,8 @@ struct RandomUserCommands {
           apiKey: "k\(random.next())",
           sealedSecret: []))
     }
-    if case .people(.bookAttempt) = command { return (command, .edge) }
-    if key == .edge, case .people(.setCredentials) = command, random.chance(50) {
+    if case .users(.bookAttempt) = command { return (command, .edge) }
+    if key == .edge, case .users(.setCredentials) = command, random.chance(50) {
       return (.proven(ProvenCommand(proof: proof(of: target, stamp), command: command)), key)
     }
     guard random.chance(75), key.isSession else { return (command, key) }
@@ -152,15 +152,15 @@ struct RandomUserCommands {
       let add = AddUser(
         owner: .newAccount, state: random.chance(50) ? .active : .pending, roles: [], level: 1,
         name: name(), secrets: UserSecrets(key: [5]), profile: [6])
-      return (.people(.identity(.signUp(add, new))), .edge)
+      return (.users(.identity(.signUp(add, new))), .edge)
     }
     if random.chance(own == nil ? 10 : 80), case .openSession(let open) = login(user, stamp) {
-      return (.people(.identity(.logIn(open, proof))), .edge)
+      return (.users(.identity(.logIn(open, proof))), .edge)
     }
     let session = naive.sessions.last { $0.user == user.id } ?? naive.sessions.last
     let command: IdentityCommand = random.chance(70) ? .link(user.id, new) : .unlink(user.id)
     let proven = ProvenCommand(
-      proof: self.proof(of: user, stamp), command: .people(.identity(command)))
+      proof: self.proof(of: user, stamp), command: .users(.identity(command)))
     return (.proven(proven), session?.id ?? .admin)
   }
 
@@ -200,7 +200,7 @@ struct RandomUserCommands {
         return "\(place): \(reply), not \(wanted as Any)"
       }
       switch reply {
-      case .person, .wait: if reply != wanted { return "\(place): \(reply), not \(wanted as Any)" }
+      case .user, .wait: if reply != wanted { return "\(place): \(reply), not \(wanted as Any)" }
       case .key where key == .edge: if reply != wanted { return "\(place): \(reply)" }
       case .rejected:
         if world.collect() != hash || !world.lastEvents.isEmpty {

@@ -18,7 +18,7 @@ import Wire
     _ name: ShortHash, _ owner: AddUser.Owner, _ roles: Roles = [],
     state: User.State = .active
   ) -> UserCommand {
-    .addPerson(
+    .addUser(
       AddUser(
         owner: owner, state: state, roles: roles, level: 1, name: name, secrets: secrets,
         profile: [5, 6]))
@@ -38,13 +38,13 @@ import Wire
 
   /// Creates and logs in three operators (1 to 3) and a customer (4) who owns the first account.
   static func users(_ world: inout World) -> [KeyID] {
-    world.run(.people(add(admin, .none, .admin)))
-    world.run(.people(add(risk, .none, [.risk, .treasury])))
-    world.run(.people(add(treasury, .none, .treasury)))
-    world.run(.people(add(ShortHash(bits: 104), .account(World.account(0)))))
+    world.run(.users(add(admin, .none, .admin)))
+    world.run(.users(add(risk, .none, [.risk, .treasury])))
+    world.run(.users(add(treasury, .none, .treasury)))
+    world.run(.users(add(ShortHash(bits: 104), .account(World.account(0)))))
     world.stamp += 60_000_000
     let sessions = (1...4 as ClosedRange<UInt64>).map { user -> KeyID in
-      guard case .key(let id) = world.run(.people(login(user, world.stamp)), key: .edge) else {
+      guard case .key(let id) = world.run(.users(login(user, world.stamp)), key: .edge) else {
         Issue.record("\(user) cannot log in: \(world.lastReply)")
         return .edge
       }
@@ -70,7 +70,7 @@ import Wire
       .endSessions(EndSessions(user: UserID(1), which: .one(KeyID(openedIn: 4)))),
       .endSessions(EndSessions(user: UserID(1), which: .allBut(KeyID(openedIn: 4)))),
       .setProfile(UserID(2), profile: [UInt8](repeating: 1, count: UserSecrets.profileMax)),
-      .erasePerson(UserID(3)),
+      .eraseUser(UserID(3)),
       .setPolicy(
         UserPolicy(
           signUp: .open, requiresFactor: true, requiresUsers: true, approvalsRequired: 2,
@@ -110,16 +110,16 @@ import Wire
     SetUser.Change.state(.locked), .roles(.support), .level(3, ends: 30_000),
     .heldUntil(.max),
     .isWatched(true), .factorEnds(true),
-  ].map { UserCommand.setPerson(SetUser(user: UserID(1), change: $0, note: "why")) }
+  ].map { UserCommand.setUser(SetUser(user: UserID(1), change: $0, note: "why")) }
 
   /// Creates one row of every kind.
   static func createRows(_ world: inout World) {
     let sessions = users(&world)
-    world.run(.people(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
-    world.run(.people(.setNotice(notice)))
+    world.run(.users(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
+    world.run(.users(.setNotice(notice)))
     var policy = UserPolicy.standard
     policy.approvalsRequired = 1
-    world.run(.people(.setPolicy(policy)))
+    world.run(.users(.setPolicy(policy)))
     let deposit = Command.deposit(
       ManualMovement(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
     let proven = ProvenCommand(proof: code(world.stamp), command: deposit)
@@ -135,7 +135,7 @@ import Wire
     let sessions = Self.users(&world)
     var policy = UserPolicy.standard
     policy.approvalsRequired = 2
-    world.run(.people(.setPolicy(policy)))
+    world.run(.users(.setPolicy(policy)))
     world.exchange.injector = BugInjector(bug)
     func proven(_ command: Command, _ user: Int) -> Reply {
       world.stamp += 60_000_000
@@ -145,7 +145,7 @@ import Wire
     let funds = ManualMovement(account: World.account(1), asset: World.base, amount: 5, id: "p")
     var replies = [proven(.deposit(funds), 2)]
     guard case .proposed(let number) = replies[0] else { return replies }
-    let yes = Command.people(.decide(Decide(proposal: number, agrees: true)))
+    let yes = Command.users(.decide(Decide(proposal: number, agrees: true)))
     for user in [2, 3, 3, 4, 1, 1] { replies.append(proven(yes, user)) }
     return replies
   }
@@ -167,10 +167,10 @@ import Wire
       var world = World()
       world.begin()
       _ = Self.users(&world)
-      world.run(.people(.setPerson(SetUser(user: UserID(4), change: .state(.locked)))))
+      world.run(.users(.setUser(SetUser(user: UserID(4), change: .state(.locked)))))
       world.exchange.injector = BugInjector(bug)
       let reply = world.run(World.limit(0, .buy, 100, at: 10_000, id: "a"))
-      #expect((reply == .rejected(.personStateRefused)) == (bug == nil), "\(reply)")
+      #expect((reply == .rejected(.userStateRefused)) == (bug == nil), "\(reply)")
     }
   }
 
@@ -187,16 +187,16 @@ import Wire
     let moved = ShortHash(bits: 201)
     let keys = [Reseal.Key(id: KeyID(1), sealedSecret: [9])]
     let logins = [login(1, 1, moved), login(2, 2, ShortHash(bits: 202)), login(3, 1, moved)]
-    #expect(world.run(.people(.reseal(Reseal(keys: keys, logins: logins)))) == .done)
+    #expect(world.run(.users(.reseal(Reseal(keys: keys, logins: logins)))) == .done)
     var names: [UserID: ShortHash] = [:]
     var sealed: [[UInt8]] = []
     for event in world.lastEvents {
-      if case .people(.personChanged(let user)) = event { names[user.id] = user.name }
+      if case .users(.userChanged(let user)) = event { names[user.id] = user.name }
       if case .keyChanged(let key) = event { sealed.append(key.sealedSecret) }
     }
     // The second user has changed since, and the third would take the first user's name.
     #expect(names == [UserID(1): moved] && sealed == [[9]])
-    #expect(world.run(.people(.reseal(Reseal())), key: .edge) == .rejected(.permissionMissing))
+    #expect(world.run(.users(.reseal(Reseal())), key: .edge) == .rejected(.permissionMissing))
   }
 
   @Test func `values encrypted with an outdated secret are rejected`() {
@@ -204,7 +204,7 @@ import Wire
       var world = World()
       world.begin()
       _ = Self.users(&world)
-      world.run(.people(.setSecret(SecretName(5))))
+      world.run(.users(.setSecret(SecretName(5))))
       var key = KeyTermsTests.create(.plain)
       key.sealedSecret = [2, 0, 0, 0, name, 1]
       var add = AddUser(
@@ -214,7 +214,7 @@ import Wire
       let set = SetCredentials(
         user: UserID(1), version: 1, secret: add.secret, change: .codes(Self.secrets))
       for command in [
-        Command.createKey(key), .people(.addPerson(add)), .people(.setCredentials(set)),
+        Command.createKey(key), .users(.addUser(add)), .users(.setCredentials(set)),
       ] {
         let reply = world.run(command)
         #expect((reply == .rejected(.secretOutdated)) == isRejected, "\(command): \(reply)")
@@ -228,7 +228,7 @@ import Wire
       world.begin()
       world.exchange.injector = BugInjector(bug)
       let replies = (1...6).map { _ in
-        world.run(.people(.bookAttempt(BookAttempt(subject: Self.admin))), key: .edge)
+        world.run(.users(.bookAttempt(BookAttempt(subject: Self.admin))), key: .edge)
       }
       #expect(replies.prefix(5).allSatisfy { $0 == .wait(until: 0) })
       #expect((replies[5] == .wait(until: world.stamp + 60_000_000)) == (bug == nil))
@@ -243,7 +243,7 @@ import Wire
     var number: UInt64 = 0
     for step in 0..<5 {
       world.run(.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt)))
-      for case .people(.recorded(let record)) in world.lastEvents {
+      for case .users(.recorded(let record)) in world.lastEvents {
         if step > 0 {
           #expect(record.number == number + 1)
           #expect(record.hash == SHA256.of(hash + AuditCodec.body(record)))

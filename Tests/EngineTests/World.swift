@@ -199,7 +199,7 @@ struct World: ~Copyable {
     case .batchOrders(let batch): key(of: batch.account)
     case .setAccountDiscount(let set): key(of: set.account)
     case .setCountdown(let set): key(of: set.account)
-    case .people(.bookAttempt), .people(.openSession), .uncross: .edge
+    case .users(.bookAttempt), .users(.openSession), .uncross: .edge
     default: .admin
     }
   }

@@ -78,7 +78,7 @@ import Wire
     var catalog = Catalog()
     let directory = catalog.directory
     for id in 1...2000 as ClosedRange<UInt64> {
-      let changed = catalog.fold(.people(.personChanged(user(id, account: id % 2 * (id + 1000)))))
+      let changed = catalog.fold(.users(.userChanged(user(id, account: id % 2 * (id + 1000)))))
       #expect(!changed)
     }
     #expect(directory.user(UserID(2000)) == user(2000))
@@ -89,7 +89,7 @@ import Wire
     #expect(directory.user(owning: .operator) == nil)
     var renamed = user(77, account: 1077)
     renamed.name = ShortHash(bits: 5)
-    _ = catalog.fold(.people(.personChanged(renamed)))
+    _ = catalog.fold(.users(.userChanged(renamed)))
     #expect(directory.user(named: user(77).name) == nil)
     #expect(directory.user(named: renamed.name) == renamed)
     #expect(directory.users(after: UserID(1998), limit: 10).map(\.id.value) == [1999, 2000])
@@ -99,16 +99,16 @@ import Wire
   @Test func `sessions can be ended individually in any order`() {
     var catalog = Catalog()
     let directory = catalog.directory
-    _ = catalog.fold(.people(.personChanged(user(1))))
+    _ = catalog.fold(.users(.userChanged(user(1))))
     for id in 1...4 as ClosedRange<UInt64> {
-      _ = catalog.fold(.people(.sessionChanged(session(id, of: 1))))
+      _ = catalog.fold(.users(.sessionChanged(session(id, of: 1))))
     }
     var used = session(2, of: 1)
     used.usedAt = 9
-    _ = catalog.fold(.people(.sessionChanged(used)))
+    _ = catalog.fold(.users(.sessionChanged(used)))
     #expect(directory.session(used.id) == used)
     for (end, left) in [(3, [4, 2, 1]), (4, [2, 1]), (1, [2]), (2, [])] as [(UInt64, [UInt64])] {
-      _ = catalog.fold(.people(.sessionEnded(KeyID(openedIn: end))))
+      _ = catalog.fold(.users(.sessionEnded(KeyID(openedIn: end))))
       #expect(directory.sessions(of: UserID(1)).map(\.id.openingRecord) == left)
       #expect(directory.session(KeyID(openedIn: end)) == nil)
     }

@@ -53,11 +53,11 @@ extension Sample {
   }
 
   private static func user(_ name: String, _ body: UserCommand, isValid: Bool = true) -> Sample {
-    command("user.\(name)", .people(body), isValid: isValid)
+    command("user.\(name)", .users(body), isValid: isValid)
   }
 
   private static func funds(_ name: String, _ body: FundsCommand, isValid: Bool = true) -> Sample {
-    command("funding.\(name)", .money(body), isValid: isValid)
+    command("funding.\(name)", .funds(body), isValid: isValid)
   }
 
   private static var custodyCommands: [Sample] {
@@ -119,7 +119,7 @@ extension Sample {
         "setAccountDiscount",
         .setAccountDiscount(SetAccountDiscount(account: V.account, isUsed: true))),
       command("proven.password", proven(.password, revoke)),
-      command("proven.step", proven(.step(9), .people(.useSession))),
+      command("proven.step", proven(.step(9), .users(.useSession))),
       command(
         "proven.recovery",
         proven(.recovery(4), .createKey(V.with(createKey) { $0.terms.label = "label" }))),
@@ -200,7 +200,7 @@ extension Sample {
     ]
   }
 
-  private static func addPerson(_ owner: AddUser.Owner) -> AddUser {
+  private static func addUser(_ owner: AddUser.Owner) -> AddUser {
     AddUser(
       owner: owner, state: .pending, roles: [.risk, .admin], level: 3, secret: SecretName(11),
       name: V.hash, secrets: V.secrets, profile: V.bytes("profile"))
@@ -209,25 +209,25 @@ extension Sample {
   private static var userCommands: [Sample] {
     func set(_ name: String, _ change: SetUser.Change) -> Sample {
       user(
-        "setPerson.\(name)", .setPerson(SetUser(user: V.user, change: change, note: "note")))
+        "setPerson.\(name)", .setUser(SetUser(user: V.user, change: change, note: "note")))
     }
     let service = AddService(
-      user: addPerson(.none), token: V.otherHash, addresses: V.ranges(2),
+      user: addUser(.none), token: V.otherHash, addresses: V.ranges(2),
       device: V.bytes("device"))
     return [
       user(
         "forfeit",
-        .setPerson(
+        .setUser(
           V.with(SetUser(user: V.user, change: .state(.closed))) { $0.forfeited = V.otherHash })),
-      user("addPerson.noAccount", .addPerson(addPerson(.none))),
-      user("addPerson.newAccount", .addPerson(addPerson(.newAccount))),
-      user("addPerson.account", .addPerson(addPerson(.account(V.account)))),
+      user("addPerson.noAccount", .addUser(addUser(.none))),
+      user("addPerson.newAccount", .addUser(addUser(.newAccount))),
+      user("addPerson.account", .addUser(addUser(.account(V.account)))),
       user("addService", .addService(service)),
       set("state", .state(.erased)), set("roles", .roles(.custody)),
       set("level", .level(2, ends: 9)), set("heldUntil", .heldUntil(9)),
       set("isWatched", .isWatched(true)), set("factorEnds", .factorEnds(false)),
       user("setProfile", .setProfile(V.user, profile: V.bytes("profile"))),
-      user("erasePerson", .erasePerson(V.user)), user("setPolicy", .setPolicy(V.policy)),
+      user("erasePerson", .eraseUser(V.user)), user("setPolicy", .setPolicy(V.policy)),
       user("setPolicy.identityChecks", .setPolicy(V.checkedPolicy)),
       user("note", .note(V.note)), user("decide", .decide(Decide(proposal: 9, agrees: true))),
       user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
@@ -281,7 +281,7 @@ extension Sample {
     let proof = IdentityProof(identity: V.otherHash, startedAt: 9)
     let new = NewIdentity(proof: proof, secret: SecretName(11), sealed: V.bytes("identity"))
     return [
-      user("identity.signUp", .identity(.signUp(addPerson(.newAccount), new))),
+      user("identity.signUp", .identity(.signUp(addUser(.newAccount), new))),
       user("identity.logIn", .identity(.logIn(open, proof))),
       user("identity.link", .identity(.link(V.user, new))),
       user("identity.unlink", .identity(.unlink(V.user))),
@@ -340,19 +340,19 @@ extension Sample {
       },
       pair("recoveryCodes", 8) {
         let secrets = UserSecrets(codes: Array(repeating: V.hash, count: $0), key: [])
-        return .people(
+        return .users(
           .setCredentials(SetCredentials(user: V.user, version: 2, change: .codes(secrets))))
       },
       pair("resealedKeys", 64) {
-        .people(.reseal(Reseal(keys: Array(repeating: resealedKey, count: $0))))
+        .users(.reseal(Reseal(keys: Array(repeating: resealedKey, count: $0))))
       },
       pair("resealedLogins", 64) {
-        .people(.reseal(Reseal(logins: Array(repeating: login, count: $0))))
+        .users(.reseal(Reseal(logins: Array(repeating: login, count: $0))))
       },
-      pair("allowances", 4) { .money(.setAllowances(Array(repeating: allowance, count: $0))) },
+      pair("allowances", 4) { .funds(.setAllowances(Array(repeating: allowance, count: $0))) },
       pair("addresses", 7) {
         let addresses = Array(repeating: "1", count: $0)
-        return .money(.addAddresses(AddAddresses(network: "ETH", addresses: addresses)))
+        return .funds(.addAddresses(AddAddresses(network: "ETH", addresses: addresses)))
       },
     ]
     return pairs.flatMap { $0 }

@@ -11,7 +11,7 @@ extension Sample {
     reply("rejected", .rejected(.permissionMissing)), reply("account", .account(V.account, V.key)),
     reply("key", .key(V.key)), reply("asset", .asset(V.asset)), reply("symbol", .symbol(V.symbol)),
     reply("funds", .funds(free: 3, repeated: true)), reply("done", .done),
-    reply("person", .person(V.user, V.account)), reply("wait", .wait(until: 9)),
+    reply("person", .user(V.user, V.account)), reply("wait", .wait(until: 9)),
     reply("proposed", .proposed(9)), reply("payee", .payee(number: 8, usableFrom: 9)),
     reply("delisted", .delisted(orders: 9)), reply("stock", .stock(9)),
     reply("deposit", .deposit(V.deposit)),

@@ -247,7 +247,7 @@ extension Sample {
 
   private static var auditRows: [Sample] {
     let proposal = Proposal(
-      number: 9, user: V.user, key: V.key, command: .money(.release(id: "id", note: "note")),
+      number: 9, user: V.user, key: V.key, command: .funds(.release(id: "id", note: "note")),
       agreed: [UserID(6), UserID(7)], end: 8, base: V.hash)
     let record = AuditRecord(
       number: 1, stamp: 2, actor: V.key, user: UserID(3), note: V.note, hash: V.digest)

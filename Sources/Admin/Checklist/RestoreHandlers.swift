@@ -71,7 +71,7 @@ struct RestoreHandlers: AdminHandlers {
     }
     let confirm = ConfirmRestore(
       epoch: catalog.restore.epoch, step: step, network: network, note: note)
-    return context.write(.money(.custody(.confirmRestore(confirm)))) { _, w in
+    return context.write(.funds(.custody(.confirmRestore(confirm)))) { _, w in
       w.field("step", "\(step)")
       w.field("network", network)
     }

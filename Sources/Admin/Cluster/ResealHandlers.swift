@@ -39,7 +39,7 @@ struct ResealHandlers: AdminHandlers {
       reencrypt(after: KeyID(key), UserID(user), to: wanted, vault)
     }
     if context.catalog.directory.secret == wanted { return nextBatch() }
-    return context.submit(.people(.setSecret(wanted))) { _, _ in nextBatch() }
+    return context.submit(.users(.setSecret(wanted))) { _, _ in nextBatch() }
   }
 
   private func requireMembers(have secret: SecretName) throws(AdminRequestError) {
@@ -80,10 +80,10 @@ struct ResealHandlers: AdminHandlers {
           }
           let pass = try ResealPass(after: key, user, in: model, vault, context.secrets)
           let done = Action.respond(Self.response(pass, secret))
-          let rehash = Command.people(.identity(.reseal(pass.identities)))
+          let rehash = Command.users(.identity(.reseal(pass.identities)))
           let rest = pass.identities.isEmpty ? done : context.submit(rehash) { _, _ in done }
           if pass.moved == Reseal() { return rest }
-          return context.submit(.people(.reseal(pass.moved))) { _, _ in rest }
+          return context.submit(.users(.reseal(pass.moved))) { _, _ in rest }
         } catch {
           return .respond(AdminResponse.unreadable)
         }

@@ -60,7 +60,7 @@ struct BankHandlers: AdminHandlers {
       "\(transfer.transaction) is the id of a deposit that was booked by hand; do not book it again"
     )
     return context.submit(
-      .money(.bookTransfer(transfer)),
+      .funds(.bookTransfer(transfer)),
       rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(conflict)) : nil },
       then: { reply, index in
         guard case .deposit(let deposit) = reply else { return .respond(AdminResponse.unreadable) }

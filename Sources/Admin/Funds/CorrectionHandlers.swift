@@ -68,7 +68,7 @@ struct CorrectionHandlers: AdminHandlers {
               Self.write(correction, catalog, to: &$0)
             })
         }
-        return context.write(.money(.correct(correction))) { reply, w in
+        return context.write(.funds(.correct(correction))) { reply, w in
           Self.write(correction, catalog, to: &w)
           if case .funds(_, let repeated) = reply { w.field("repeated", repeated) }
         }

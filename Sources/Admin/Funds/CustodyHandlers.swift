@@ -58,7 +58,7 @@ struct CustodyHandlers: AdminHandlers {
         network: try fields.networkName(),
         addresses: isAll ? [] : try Self.texts(&fields, maximum: AddAddresses.countMax))
     }
-    return context.write(.money(.custody(.retireAddresses(stock)))) { reply, w in
+    return context.write(.funds(.custody(.retireAddresses(stock)))) { reply, w in
       w.field("network", stock.network)
       if case .stock(let unused) = reply { w.field("stock", unused) }
     }
@@ -100,7 +100,7 @@ struct CustodyHandlers: AdminHandlers {
   private func add(_ addresses: ArraySlice<String>, to network: String) -> Action {
     let count = AddAddresses.countMax
     let command = AddAddresses(network: network, addresses: Array(addresses.prefix(count)))
-    return context.submit(.money(.addAddresses(command))) { reply, index in
+    return context.submit(.funds(.addAddresses(command))) { reply, index in
       let rest = addresses.dropFirst(count)
       guard rest.isEmpty else { return add(rest, to: network) }
       guard case .stock(let unused) = reply else { return .respond(AdminResponse.unreadable) }
@@ -142,7 +142,7 @@ struct CustodyHandlers: AdminHandlers {
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
     return context.submit(
-      .money(.reportDeposit(report)),
+      .funds(.reportDeposit(report)),
       rejected: { noteVanished(report, $0) ?? noteUntagged(report, $0) },
       then: { reply, index in
         guard case .deposit(let deposit) = reply else {
@@ -171,7 +171,7 @@ struct CustodyHandlers: AdminHandlers {
     let note = AuditNote(
       subject: .nobody, action: "deposit.vanished",
       details: "network=\(report.network) transaction=\(report.transaction)")
-    return context.submit(.people(.note(note))) { _, _ in
+    return context.submit(.users(.note(note))) { _, _ in
       .respond(AdminResponse.rejected(rejection))
     }
   }
@@ -186,7 +186,7 @@ struct CustodyHandlers: AdminHandlers {
         guard let note = UntaggedDeposit.note(of: report, records, model) else {
           return .respond(rejected)
         }
-        return context.submit(.people(.note(note))) { _, index in
+        return context.submit(.users(.note(note))) { _, index in
           .respond(AdminResponse.at(index, rejected))
         }
       }

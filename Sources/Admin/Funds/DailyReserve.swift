@@ -61,7 +61,7 @@ struct DailyReserve {
       let note = AuditNote(
         subject: .dailyReserves, action: action,
         details: "asset=\(sample.asset) due=\(amounts[0]) held=\(amounts[1])")
-      guard let request = context.request(.people(.note(note)), as: .edge) else { return then() }
+      guard let request = context.request(.users(.note(note)), as: .edge) else { return then() }
       return .submit(request) { _ in then() }
     }
   }

@@ -55,7 +55,7 @@ struct DepositReviewHandlers: AdminHandlers {
 
   private func submit(_ review: ReviewDeposit) -> Action {
     context.submit(
-      .money(.custody(.reviewDeposit(review))),
+      .funds(.custody(.reviewDeposit(review))),
       rejected: {
         $0 == .depositUnknown
           ? respondSettled(review) : $0 == .reviewRefused ? Self.explainRefusal(review) : nil

@@ -78,7 +78,7 @@ struct FindingHandlers: AdminHandlers {
   }
 
   private func write(_ command: CustodyCommand, _ network: String, _ id: String) -> Action {
-    context.write(.money(.custody(command))) { _, w in
+    context.write(.funds(.custody(command))) { _, w in
       w.field("network", network)
       w.field("id", id)
     }

@@ -165,7 +165,7 @@ struct FundsHandlers: AdminHandlers {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note())
     }
-    return context.write(.money(.release(id: id, note: note))) { reply, w in
+    return context.write(.funds(.release(id: id, note: note))) { reply, w in
       w.field("id", id)
       Self.write(reply, .approved, to: &w)
     }

@@ -35,7 +35,7 @@ struct LeaseHandlers: AdminHandlers {
         let problem = "another excustody (\(old.request.holder)) serves \(request.network)"
         return .respond(AdminResponse.error(AdminFailure(409, problem, code: "lease")))
       }
-      return context.submit(.money(.custody(.holdLease(request)))) { _, _ in granted(request) }
+      return context.submit(.funds(.custody(.holdLease(request)))) { _, _ in granted(request) }
     }
   }
 

@@ -42,7 +42,7 @@ struct NetworkHandlers: AdminHandlers {
     if isDryRun {
       return .respond(.json { w in w.object { Self.write(network, context.catalog, to: &$0) } })
     }
-    return context.write(.money(.setNetwork(network))) { _, w in
+    return context.write(.funds(.setNetwork(network))) { _, w in
       Self.write(network, context.catalog, to: &w)
     }
   }
@@ -231,7 +231,7 @@ struct NetworkHandlers: AdminHandlers {
       }
       return (asset, allowances)
     }
-    return context.write(.money(.setAllowances(allowances))) { _, w in
+    return context.write(.funds(.setAllowances(allowances))) { _, w in
       w.field("asset", asset.name)
       w.key("levels")
       w.array { w in

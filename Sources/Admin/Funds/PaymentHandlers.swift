@@ -76,7 +76,7 @@ struct PaymentHandlers: AdminHandlers {
   }
 
   private func claim(_ id: String) -> Action {
-    context.submit(.money(.claim(id: id))) { reply, _ in
+    context.submit(.funds(.claim(id: id))) { reply, _ in
       guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
       return .readState(
         then: { model in
@@ -201,7 +201,7 @@ struct PaymentHandlers: AdminHandlers {
       return (payment, .moveWithdrawal(move))
     }
     guard !payment.transaction.isEmpty else { throw fields.missing("txId") }
-    return (payment, .money(.custody(.reportPayment(payment))))
+    return (payment, .funds(.custody(.reportPayment(payment))))
   }
 
   /// Answers a report of a withdrawal that is no longer open. Only its row still has the transactions.

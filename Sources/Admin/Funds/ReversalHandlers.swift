@@ -47,7 +47,7 @@ struct ReversalHandlers: AdminHandlers {
       guard try model.reversal(id) != nil else {
         return .respond(AdminResponse.rejected(.reversalUnknown))
       }
-      return context.write(.money(.clearReversal(id: id, note: note))) { _, w in
+      return context.write(.funds(.clearReversal(id: id, note: note))) { _, w in
         w.field("id", id)
         w.field("cleared", true)
       }

@@ -47,7 +47,7 @@ struct SharedBankID: Sendable {
     for proposal in try model.proposals() where proposal.end > model.stamp {
       let (id, proposed): (String, String)
       switch proposal.command {
-      case .money(.custody(.reportPayment(let report))):
+      case .funds(.custody(.reportPayment(let report))):
         (id, proposed) = (report.id, report.transaction)
       case .moveWithdrawal(let move) where move.state == .sent:
         (id, proposed) = (move.id, move.note)

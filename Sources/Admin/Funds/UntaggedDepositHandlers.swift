@@ -58,7 +58,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
       guard note.isValid else {
         return .respond(AdminResponse.error(AdminFailure(400, "note is too long; shorten it")))
       }
-      return context.write(.people(.note(note))) { _, w in
+      return context.write(.users(.note(note))) { _, w in
         w.field("id", id)
         w.field("dismissed", true)
       }

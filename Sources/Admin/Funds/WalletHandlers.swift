@@ -94,7 +94,7 @@ struct WalletHandlers: AdminHandlers {
     }
     return .withState { model in
       let isDue = try DailyReserve.isDue(asset.id, model, at: context.time)
-      return context.submit(.money(command)) { _, index in
+      return context.submit(.funds(command)) { _, index in
         isDue ? DailyReserve.record(asset.id, context) { respond(index) } : respond(index)
       }
     }
@@ -110,7 +110,7 @@ struct WalletHandlers: AdminHandlers {
       )
     }
     let command = CustodyCommand.removeWallet(asset: asset.id, network: network, wallet: wallet)
-    return context.write(.money(.custody(command))) { _, w in
+    return context.write(.funds(.custody(command))) { _, w in
       w.field("asset", asset.name)
       w.field("network", network)
       w.field("wallet", wallet)
@@ -136,7 +136,7 @@ struct WalletHandlers: AdminHandlers {
       "the fee exceeds the network's networkFeeMax for 24 hours; repeat it later, or have a treasury operator "
         + "check it and run 'exctl connector book-fee'", code: "feeLimit")
     return context.submit(
-      .money(.custody(.bookFee(fee))),
+      .funds(.custody(.bookFee(fee))),
       rejected: { $0 == .allowanceExceeded ? .respond(AdminResponse.error(overLimit)) : nil },
       then: { reply, index in
         .respond(
@@ -177,7 +177,7 @@ struct WalletHandlers: AdminHandlers {
   /// Returns the fee account's deposit address on `{network}` as `{network, address, tag}`.
   func takeFeeAddress() throws(AdminRequestError) -> Action {
     let network = try context.readBody { fields throws(AdminFailure) in try fields.networkName() }
-    return context.write(.money(.custody(.takeFeeAddress(network: network)))) { reply, w in
+    return context.write(.funds(.custody(.takeFeeAddress(network: network)))) { reply, w in
       guard case .address(let address) = reply else { return }
       w.field("network", address.network)
       w.field("address", address.address)
@@ -225,7 +225,7 @@ struct WalletHandlers: AdminHandlers {
       throw .failure(AdminFailure(409, "\(service.prefix(64)) does not have the custody role"))
     }
     let binding = ConnectorBinding(user: user.id, networks: networks)
-    return context.write(.money(.custody(.bind(binding)))) { _, w in Self.write(binding, to: &w) }
+    return context.write(.funds(.custody(.bind(binding)))) { _, w in Self.write(binding, to: &w) }
   }
 
   private static func write(_ binding: ConnectorBinding, to w: inout JSONWriter) {

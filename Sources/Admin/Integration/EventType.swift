@@ -20,7 +20,7 @@ package enum EventType: String, CaseIterable, Sendable {
   /// Returns `nil` for an event that is not stored.
   init?(_ event: Event) {
     switch event {
-    case .levelChanged, .people, .money: return nil
+    case .levelChanged, .users, .funds: return nil
     case .customerChanged(let change): self.init(change.kind)
     case .feeScheduleChanged: self = .feeTiersChanged
     case .accountChanged: self = .accountChanged

@@ -43,7 +43,7 @@ struct NoticeHandlers: AdminHandlers {
       }
       return notice
     }
-    return context.write(.people(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
+    return context.write(.users(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
   }
 
   private static func write(_ notice: VenueNotice?, to w: inout JSONWriter) {

@@ -151,7 +151,7 @@ extension AdminContext {
   /// write records, so the node writes them.
   func request(recording note: AuditNote) -> Request? {
     request(
-      .people(.note(note)),
+      .users(.note(note)),
       as: caller.key == .admin && catalog.directory.policy.requiresUsers ? .edge : nil)
   }
 
@@ -179,7 +179,7 @@ extension AdminContext {
   private func failure(of rejection: Rejection) -> AdminFailure? {
     switch (rejection, caller) {
     case (.roleMissing, .token): Self.operatorRequired
-    case (.levelRefused, _)
+    case (.behaviourRefused, _)
     where ![AdminAPI.prefix + "behaviour", AdminAPI.prefix + "level"].contains(request.path):
       AdminFailure(
         409, "this request needs a newer behaviour version; run 'exctl settings behaviour'")
@@ -197,8 +197,8 @@ extension Command {
   /// which nodes recognise only without a proof around it.
   fileprivate var skipsProof: Bool {
     switch self {
-    case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal),
-      .people(.identity(.reseal)), .people(.issueLink):
+    case .cancelAllOrders, .setBehaviour, .users(.note), .users(.setSecret), .users(.reseal),
+      .users(.identity(.reseal)), .users(.issueLink):
       true
     default: false
     }
@@ -208,11 +208,11 @@ extension Command {
   /// (`PasskeyRequest`).
   fileprivate var needsVerification: Bool {
     switch self {
-    case .withdraw, .requestWithdrawal, .money(.correct), .people(.recover): true
+    case .withdraw, .requestWithdrawal, .funds(.correct), .users(.recover): true
     case .createKey(let create): create.permissions.contains(.withdraw)
-    case .money(.custody(.reviewDeposit(let review))): review.action == .return
+    case .funds(.custody(.reviewDeposit(let review))): review.action == .return
     case .moveWithdrawal(let move): move.state == .approved
-    case .people(.decide(let decide)): decide.agrees
+    case .users(.decide(let decide)): decide.agrees
     default: false
     }
   }

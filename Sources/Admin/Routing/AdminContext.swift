@@ -115,7 +115,7 @@ final class AdminContext: Sendable {
     throws(AdminRequestError)
   {
     guard authenticator.vault.user(named: name, in: catalog.directory) == nil else {
-      throw .failure(Rejection.personExists.adminFailure)
+      throw .failure(Rejection.userExists.adminFailure)
     }
   }
 

@@ -36,15 +36,15 @@ extension Rejection {
     case .withdrawalUnknown: AdminFailure(404, "no such withdrawal")
     case .withdrawalStateRefused:
       AdminFailure(409, "the withdrawal's current state does not allow this change")
-    case .levelRefused:
+    case .behaviourRefused:
       AdminFailure(
         409, "the behaviour version can only be raised, up to the newest that this binary supports")
     case .featureRefused: AdminFailure(409, "this feature is disabled")
-    case .personUnknown: AdminFailure(404, "no such user")
-    case .personExists:
+    case .userUnknown: AdminFailure(404, "no such user")
+    case .userExists:
       AdminFailure(409, "this name is already in use, or the account already has an owner")
-    case .personStateRefused: AdminFailure(409, "the user's current state does not allow this")
-    case .personKept:
+    case .userStateRefused: AdminFailure(409, "the user's current state does not allow this")
+    case .userKept:
       AdminFailure(
         409, "the user's retention period has not ended; see keepDays in 'exctl people policy'")
     case .secretOutdated:

@@ -131,7 +131,7 @@ struct TicketHandlers: AdminHandlers {
     let note = AuditNote(
       subject: .endedTickets, action: "session.ticket", details: ConsoleTicket.details(key))
     // The node writes the record, because a restricted admin token may not.
-    guard let request = context.request(.people(.note(note)), as: .edge) else {
+    guard let request = context.request(.users(.note(note)), as: .edge) else {
       throw .failure(AdminFailure(500, "internal error: the revocation cannot be encoded"))
     }
     return .write(request) { outcome in

@@ -63,7 +63,7 @@ struct PolicyHandlers: AdminHandlers {
       try Self.read(&policy.identityChecks, &fields)
       return policy
     }
-    return context.write(.people(.setPolicy(policy))) { [policy] _, w in Self.write(policy, to: &w)
+    return context.write(.users(.setPolicy(policy))) { [policy] _, w in Self.write(policy, to: &w)
     }
   }
 
@@ -129,7 +129,7 @@ struct PolicyHandlers: AdminHandlers {
     let service = AddService(
       user: add, token: credentials.hash, addresses: addresses, device: credentials.device)
     return context.submit(
-      .people(.addService(service)),
+      .users(.addService(service)),
       then: { reply, _ in
         guard case .key(let session) = reply else { return .respond(AdminResponse.unreadable) }
         return Self.showService(name, session: session, credentials)

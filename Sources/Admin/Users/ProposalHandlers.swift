@@ -53,7 +53,7 @@ struct ProposalHandlers: AdminHandlers {
       throw .failure(
         AdminFailure(404, "no such proposal: \(text.prefix(20)); expected a proposal number"))
     }
-    return context.write(.people(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
+    return context.write(.users(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
       w.field("number", number)
     }
   }
@@ -84,30 +84,30 @@ struct ProposalHandlers: AdminHandlers {
       fields.add("addresses", ranges.isEmpty ? "any" : ranges)
       fields.add("label", create.terms.label)
     // Show these settings also when the proposal switches them off.
-    case .money(.setNetwork(let network)):
+    case .funds(.setNetwork(let network)):
       let old = catalog.network(network.asset, network.name)
       if old?.hasCustodyTerms == true { fields.add(custodyTermsOf: network) }
       if old?.hasExactStep == true { fields.add("exactStep", String(network.hasExactStep)) }
-    case .people(.setPolicy(let policy)) where catalog.directory.policy.identityChecks != .off:
+    case .users(.setPolicy(let policy)) where catalog.directory.policy.identityChecks != .off:
       fields.add(policy.identityChecks)
-    case .people(.addPerson(let add)): fields.add("login", login(of: add))
-    case .people(.addService(let add)): fields.add("login", login(of: add.user))
-    case .people(.setPerson(let set)) where set.change == .state(.active):
+    case .users(.addUser(let add)): fields.add("login", login(of: add))
+    case .users(.addService(let add)): fields.add("login", login(of: add.user))
+    case .users(.setUser(let set)) where set.change == .state(.active):
       try addLocks(of: set.user, to: &fields, model)
-    case .people(.recover(let recover)):
+    case .users(.recover(let recover)):
       let cipher = try context.vault.flatMap {
         PersonalDataCipher(try model.secrets(of: recover.user), $0)
       }
       fields.add("newLogin", masked(cipher?.profile(recover.profile).login ?? ""))
       try addLocks(of: recover.user, to: &fields, model)
-    case .money(.custody(.reviewDeposit(let review))):
+    case .funds(.custody(.reviewDeposit(let review))):
       guard let other = try model.deposit(review.id)?.similarDeposit.flatMap(model.deposit) else {
         break
       }
       let amount = Self.text(other.amount, of: other.asset, catalog)
       fields.add(
         "similarTo", "\(other.transaction), \(amount) for \(catalog.accountName(other.account))")
-    case .money(.correct(let correction)):
+    case .funds(.correct(let correction)):
       if case .deposit(let id) = CorrectedRecord(correction.original),
         let deposit = try model.deposit(id)
       {

@@ -56,7 +56,7 @@ struct RecoveryHandlers: AdminHandlers {
       ? nil
       : "this node has no mail server, so nobody gets a notice; give the owner a password link, which works after 24 hours"
     return context.write(
-      .people(.recover(command)),
+      .users(.recover(command)),
       fields: { _, w in
         w.field("person", command.user.value)
         w.field("firstAddress", command.isFirstName)

@@ -58,11 +58,11 @@ struct UserChangeHandlers: AdminHandlers {
       add.name = holder.name
     }
     return context.submit(
-      .people(.addPerson(add)),
+      .users(.addUser(add)),
       // Another copy of this request may have taken the name. A log index would claim that all copies were rejected.
-      rejected: { $0 == .personExists ? .respond(AdminResponse.rejected($0)) : nil },
+      rejected: { $0 == .userExists ? .respond(AdminResponse.rejected($0)) : nil },
       then: { reply, _ in
-        guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
+        guard case .user(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
         return link(.invitation, for: id, version: 1, authenticator, byMail: byMail)
       })
   }
@@ -146,7 +146,7 @@ struct UserChangeHandlers: AdminHandlers {
     let (note, user) = (try note(), try context.user(name))
     guard user.isOperator else { return try set(name, .state(.closed), note) }
     let close = SetUser(user: user.id, change: .state(.closed), note: note)
-    return context.send(.people(.setPerson(close))) { outcome in
+    return context.send(.users(.setUser(close))) { outcome in
       @Sendable func response(_ created: CreatedCredentials?) -> Response {
         context.response(
           outcome,
@@ -223,12 +223,12 @@ struct UserChangeHandlers: AdminHandlers {
 
   func erase(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
-    return context.write(.people(.erasePerson(id))) { _, w in w.field("person", id.value) }
+    return context.write(.users(.eraseUser(id))) { _, w in w.field("person", id.value) }
   }
 
   func endSessions(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
-    return context.write(.people(.endSessions(EndSessions(user: id, which: .all)))) { _, w in
+    return context.write(.users(.endSessions(EndSessions(user: id, which: .all)))) { _, w in
       w.field("person", id.value)
     }
   }
@@ -245,7 +245,7 @@ struct UserChangeHandlers: AdminHandlers {
     _ name: String, _ change: SetUser.Change, _ note: String
   ) throws(AdminRequestError) -> Action {
     let id = try context.user(name).id
-    return context.write(.people(.setPerson(SetUser(user: id, change: change, note: note)))) {
+    return context.write(.users(.setUser(SetUser(user: id, change: change, note: note)))) {
       _, w in
       w.field("person", id.value)
     }
@@ -283,7 +283,7 @@ struct UserChangeHandlers: AdminHandlers {
       user: user.id, version: user.version, details: "for=\(purpose.word)\(from)")
     let changed = AdminFailure(409, "the user's links or credentials have just changed; try again")
     let issue = context.submit(
-      .people(.issueLink(command)),
+      .users(.issueLink(command)),
       rejected: { $0 == .proofOutdated ? .respond(AdminResponse.error(changed)) : nil },
       then: { _, _ in
         let version = context.catalog.restore.userVersion(after: user.version)

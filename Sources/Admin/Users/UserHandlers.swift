@@ -59,7 +59,7 @@ struct UserHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "cannot log out: the admin token has no session"))
     }
     let end = EndSessions(user: login.user.id, which: .one(login.session.id))
-    return context.write(.people(.endSessions(end))) { _, w in
+    return context.write(.users(.endSessions(end))) { _, w in
       w.field("person", login.user.id.value)
     }
   }
@@ -122,7 +122,7 @@ struct UserHandlers: AdminHandlers {
     let user = try context.user(name)
     let authenticator = try context.requireAuthenticator()
     let note = AuditNote(subject: user.id, action: "profile.open", details: "")
-    let open = context.submit(.people(.note(note))) { _, _ in
+    let open = context.submit(.users(.note(note))) { _, _ in
       AuditScan.loginChanges(of: user.id).run(
         failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")),
         unreadable: .respond(AdminResponse.unreadable)

@@ -99,14 +99,14 @@ struct SizeRun: ~Copyable {
       verifier: [UInt8](repeating: 7, count: 64), key: [UInt8](repeating: 7, count: 60))
     try add(
       .admin,
-      .people(
-        .addPerson(
+      .users(
+        .addUser(
           AddUser(
             owner: .account(Self.id(user)), state: .active, roles: [], level: 1, name: name,
             secrets: secrets, profile: [UInt8](repeating: 7, count: 200)))))
     try add(
       .edge,
-      .people(
+      .users(
         .openSession(
           OpenSession(
             user: UserID(UInt64(user) + 1), proof: Proof(version: 1, factor: .password),

@@ -37,7 +37,7 @@ enum Capital {
       tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.generate())
     if let name, name.utf8.count <= CommandCodec.Limit.address { request.clientID = name }
     let pay = request
-    return .write(.money(.payOut(pay)), kind: .withdrawal(pay)) { reply in
+    return .write(.funds(.payOut(pay)), kind: .withdrawal(pay)) { reply in
       guard case .withdrawal = reply else { return nil }
       return .json { $0.object { $0.field("id", pay.id) } }
     }
@@ -127,7 +127,7 @@ enum Capital {
       }
       // An API key outlives a lock or closure, which can happen before the customer is approved.
       guard state == .active else { return .respond(.error(FundsRejection.accountInactive.error)) }
-      return .write(.money(.takeAddress(account, network: network.name)), kind: .address) {
+      return .write(.funds(.takeAddress(account, network: network.name)), kind: .address) {
         reply in
         guard case .address(let address) = reply else { return nil }
         return response(address)

@@ -87,7 +87,7 @@ public struct UserDataRenderer {
     var isWanted = false
     event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
     if isWanted { publish(event, number) }
-    if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
+    if case .users(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
   }
 
   private mutating func endEntry() {

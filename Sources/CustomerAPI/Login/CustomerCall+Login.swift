@@ -54,7 +54,7 @@ extension CustomerCall {
   /// Ends the session, on every node.
   func logout(_ caller: AuthenticatedUser) -> Action {
     let end = EndSessions(user: caller.user.id, which: .one(caller.session.id))
-    return write(.people(.endSessions(end)), caller) { [cookies = api.cookies] _ in
+    return write(.users(.endSessions(end)), caller) { [cookies = api.cookies] _ in
       var response = Self.done
       response.headers = cookies.logoutHeaders
       return response
@@ -115,7 +115,7 @@ extension CustomerCall {
           let change = SetCredentials(
             user: user.id, version: user.version,
             change: .password(secrets.with(verifier, of: user, at: time)), vault)
-          let command = proven(.people(.setCredentials(change)), proof, secrets)
+          let command = proven(.users(.setCredentials(change)), proof, secrets)
           let refused: @Sendable (Rejection) -> Action? = { link.reject(.init($0), steps) }
           return steps.commit(command, as: .edge, refused: refused) { _ in
             guard proof.factor == .password else { return .respond(Self.done) }
@@ -164,7 +164,7 @@ extension CustomerCall {
       guard link.version > versions.first.flatMap({ UInt32($0) }) ?? 0 else {
         return UserSteps.fail(.link)
       }
-      return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
+      return steps.submit(.users(.setUser(lock)), as: .edge) { _, _ in .respond(Self.done) }
     }
   }
 }

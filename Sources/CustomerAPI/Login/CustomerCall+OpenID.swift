@@ -154,8 +154,8 @@ extension CustomerCall {
         name, .newAccount, state, [], level: 1, language: language, vault)
       let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
       return steps.commit(
-        .people(.identity(.signUp(add, new))), as: .edge,
-        refused: { $0 == .personExists ? enter() : nil }, then: { _ in Self.optionalLogin(enter()) }
+        .users(.identity(.signUp(add, new))), as: .edge,
+        refused: { $0 == .userExists ? enter() : nil }, then: { _ in Self.optionalLogin(enter()) }
       )
     }
   }
@@ -197,9 +197,9 @@ extension CustomerCall {
         guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
         let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
         return write(
-          proven(.people(.identity(.link(user.id, new))), proof, secrets), caller,
+          proven(.users(.identity(.link(user.id, new))), proof, secrets), caller,
           errors: [
-            .personExists: .openID(.identityTaken), .personStateRefused: .openID(.alreadyLinked),
+            .userExists: .openID(.identityTaken), .userStateRefused: .openID(.alreadyLinked),
           ]
         ) { _ in withoutAttempt(Self.done) }
       }
@@ -216,9 +216,9 @@ extension CustomerCall {
       guard user.hasPassword else { throw UserError.openID(.onlyLogin) }
       return try prove(sent, caller, needsPassword: true) {
         [self] proof, user, secrets throws(UserError) in
-        let unlink = Command.people(.identity(.unlink(user.id)))
+        let unlink = Command.users(.identity(.unlink(user.id)))
         return write(
-          proven(unlink, proof, secrets), caller, errors: [.personStateRefused: .openID(.notLinked)]
+          proven(unlink, proof, secrets), caller, errors: [.userStateRefused: .openID(.notLinked)]
         ) { _ in Self.done }
       }
     }

@@ -37,7 +37,7 @@ extension CustomerCall {
     to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
     guard api.flow.slots.admitMail(at: time) else { return UserSteps.fail(.busy) }
-    return steps.submit(.people(.bookMail(vault.mailSubject(of: name))), as: .edge) {
+    return steps.submit(.users(.bookMail(vault.mailSubject(of: name))), as: .edge) {
       [steps] reply, _ in
       steps.readState { model in
         guard reply == .wait(until: 0), let mail = try write(model) else {
@@ -131,9 +131,9 @@ extension CustomerCall {
       let (add, _) = AddUser.generate(
         name, .newAccount, state, [], level: level, password: verifier, language: language, vault)
       return steps.commit(
-        .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
+        .users(.addUser(add)), as: .edge, refused: { $0 == .userExists ? then(nil) : nil }
       ) { reply in
-        guard case .person(let id, _) = reply else { return UserSteps.fail(.unclear) }
+        guard case .user(let id, _) = reply else { return UserSteps.fail(.unclear) }
         return then(id)
       }
     }
@@ -172,7 +172,7 @@ extension CustomerCall {
       guard let composer = api.composer else { return rename(caller, name, proof) }
       // Consumes the code and notifies the old address.
       let note = AuditNote(subject: user.id, action: "person.address", details: "")
-      let command = proven(.people(.note(note)), proof, secrets)
+      let command = proven(.users(.note(note)), proof, secrets)
       return steps.submit(command, as: caller.session.id) { [self] _, _ in
         mail(to: name) { [self] model in
           let directory = model.catalog.directory
@@ -189,7 +189,7 @@ extension CustomerCall {
   /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
   private func rename(_ caller: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
     let subject = ShortHash(SHA256.of("castle address \(caller.user.id.value)".utf8))
-    return steps.submit(.people(.bookMail(subject)), as: .edge) { [self] reply, stamp in
+    return steps.submit(.users(.bookMail(subject)), as: .edge) { [self] reply, stamp in
       guard case .wait(let until) = reply, until <= stamp else {
         return UserSteps.fail(.wait(3_600))
       }
@@ -263,7 +263,7 @@ extension CustomerCall {
       let change = SetCredentials.Change.name(
         vault.hash(of: name), profile: seal.seal(profile), before: seal.seal(device))
       let set = SetCredentials(user: id, version: version, secret: secret, change: change)
-      return then(.people(.setCredentials(set)))
+      return then(.users(.setCredentials(set)))
     }
   }
 }

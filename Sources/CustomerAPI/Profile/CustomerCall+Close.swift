@@ -51,8 +51,8 @@ extension CustomerCall {
           }
           close.forfeited = hash
         }
-        let command = proven(.people(.setPerson(close)), proof, secrets)
-        return write(command, caller, errors: [.personStateRefused: .state(.closeBalance)]) {
+        let command = proven(.users(.setUser(close)), proof, secrets)
+        return write(command, caller, errors: [.userStateRefused: .state(.closeBalance)]) {
           [cookies = api.cookies] _ in
           var response = Self.done
           response.headers = cookies.logoutHeaders

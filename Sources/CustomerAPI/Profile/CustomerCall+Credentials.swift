@@ -90,7 +90,7 @@ extension CustomerCall {
   ) -> Action {
     let set = SetCredentials(
       user: caller.user.id, version: proof.version, change: change, vault)
-    return write(proven(.people(.setCredentials(set)), proof, secrets), caller) { _ in Self.done }
+    return write(proven(.users(.setCredentials(set)), proof, secrets), caller) { _ in Self.done }
   }
 
   // MARK: Password
@@ -129,7 +129,7 @@ extension CustomerCall {
     return try prove(sent, caller, needsPassword: true, needsVerification: true) {
       [self] proof, user, secrets throws(UserError) in
       let note = AuditNote(subject: user.id, action: "person.factorSetup", details: "")
-      return steps.submit(proven(.people(.note(note)), proof, secrets), as: caller.session.id) {
+      return steps.submit(proven(.users(.note(note)), proof, secrets), as: caller.session.id) {
         [self] _, _ in showNewFactor(caller, version: proof.version)
       }
     }
@@ -225,7 +225,7 @@ extension CustomerCall {
       var set = SetCredentials(
         user: caller.user.id, version: proof.version, change: change(&secrets, codes), vault)
       set.confirmedStep = confirmedStep
-      let command = proven(.people(.setCredentials(set)), proof, secrets)
+      let command = proven(.users(.setCredentials(set)), proof, secrets)
       let response = Response.json {
         $0.object {
           $0.key("recoveryCodes")

@@ -72,7 +72,7 @@ extension CustomerCall {
       }
       return write(
         proven(.createKey(create), proof, own), caller,
-        errors: [.personStateRefused: .state(.keyPending), .limitReached: .full(.keyRate)],
+        errors: [.userStateRefused: .state(.keyPending), .limitReached: .full(.keyRate)],
         showing: response
       ) { model, _ in
         model.catalog.directory.key(named: key) != nil

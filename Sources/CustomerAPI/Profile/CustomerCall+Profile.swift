@@ -98,7 +98,7 @@ extension CustomerCall {
       if let language { profile.language = language }
       guard profile.bytes.count <= Profile.bytesMax else { throw UserError.input(.profile) }
       let change = UserCommand.setProfile(caller.user.id, profile: seal.seal(profile))
-      return write(.people(change), caller) { _ in Self.done }
+      return write(.users(change), caller) { _ in Self.done }
     }
   }
 
@@ -149,7 +149,7 @@ extension CustomerCall {
 
   func endSessions(_ which: EndSessions.Which, _ caller: AuthenticatedUser) -> Action {
     let end = EndSessions(user: caller.user.id, which: which)
-    return write(.people(.endSessions(end)), caller) { _ in Self.done }
+    return write(.users(.endSessions(end)), caller) { _ in Self.done }
   }
 
   func endSession(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
@@ -157,7 +157,7 @@ extension CustomerCall {
     let end = EndSessions(user: caller.user.id, which: .one(KeyID(openedIn: record)))
     // The unknown session is either the caller's or the one to be ended.
     let errors: [Rejection: UserError] = [.sessionUnknown: .unknown(.session)]
-    return write(.people(.endSessions(end)), caller, errors: errors) { _ in Self.done }
+    return write(.users(.endSessions(end)), caller, errors: errors) { _ in Self.done }
   }
 
   // MARK: Activity

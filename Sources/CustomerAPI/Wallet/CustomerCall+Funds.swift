@@ -137,7 +137,7 @@ extension CustomerCall {
       if let known = try model.depositAddress(account, network: network.name) {
         return read(caller) { _, _ in response(known) }
       }
-      return write(.money(.takeAddress(account, network: network.name)), caller) { reply in
+      return write(.funds(.takeAddress(account, network: network.name)), caller) { reply in
         guard case .address(let address) = reply else { return UserError.unclear.response }
         return response(address)
       }
@@ -186,7 +186,7 @@ extension CustomerCall {
       }
       return try prove(sent, caller, needsVerification: true) {
         [self] proof, _, secrets throws(UserError) in
-        submit(proven(.money(.payOut(pay)), proof, secrets), pay, asset, caller)
+        submit(proven(.funds(.payOut(pay)), proof, secrets), pay, asset, caller)
       }
     }
   }

@@ -123,7 +123,7 @@ extension CustomerCall {
         account: user.account, asset: network.asset, network: network.name, address: address,
         tag: tag, label: seal.seal(text: label))
       add.holder = holder.map(seal.seal(text:)) ?? []
-      return write(proven(.money(.addPayee(add)), proof, secrets), caller, Self.addedPayee)
+      return write(proven(.funds(.addPayee(add)), proof, secrets), caller, Self.addedPayee)
     }
   }
 
@@ -139,7 +139,7 @@ extension CustomerCall {
 
   func removePayee(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
     guard let number = UInt64(number) else { throw .unknown(.address) }
-    return write(.money(.removePayee(caller.user.account, number: number)), caller) { _ in
+    return write(.funds(.removePayee(caller.user.account, number: number)), caller) { _ in
       Self.done
     }
   }

@@ -225,7 +225,7 @@ extension Exchange {
   }
 
   private func check(_ schedule: FeeSchedule) throws(Rejection) {
-    guard isAt(Behaviour.feeTiers) else { throw .levelRefused }
+    guard isAt(Behaviour.feeTiers) else { throw .behaviourRefused }
     guard schedule.problem == nil else { throw .invalidDefinition }
     guard schedule == .none || symbols.asset(schedule.asset) != nil else { throw .assetUnknown }
     for symbol in schedule.symbols where symbols.index(of: symbol) == nil { throw .symbolUnknown }

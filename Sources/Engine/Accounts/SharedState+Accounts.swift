@@ -64,7 +64,7 @@ extension SharedState {
 
   private func checkTerms(_ create: CreateKey, _ stamp: Int64) throws(Rejection) {
     if create.terms == .plain { return }
-    guard isAt(Behaviour.publicKeys) else { throw .levelRefused }
+    guard isAt(Behaviour.publicKeys) else { throw .behaviourRefused }
     let (terms, secret) = (create.terms, create.sealedSecret)
     guard terms.isValid, terms.kind == .hmac || secret.isEmpty,
       terms.end == 0 || terms.end > stamp

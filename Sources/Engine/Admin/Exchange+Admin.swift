@@ -13,7 +13,7 @@ extension Exchange {
     _ end: EndListening, _ id: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     _ = try users.activeKeyState(id, stamp, shared)
-    guard isAt(Behaviour.endedListenKeys) else { throw .levelRefused }
+    guard isAt(Behaviour.endedListenKeys) else { throw .behaviourRefused }
     guard end.until > 0 else { throw .invalidDefinition }
     guard var key = shared.accounts.key(id) else { throw .keyUnknown }
     guard key.listensAfter < end.until else { return .done }
@@ -44,7 +44,7 @@ extension Exchange {
   mutating func addSymbol(
     _ add: AddSymbol, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Command.addSymbol(add).behaviour) else { throw .levelRefused }
+    guard isAt(Command.addSymbol(add).behaviour) else { throw .behaviourRefused }
     guard Names.isValid(add.name, Names.isMarketByte, CommandCodec.Limit.symbol),
       add.filters.isValid, add.makerRate >= 0, add.makerRate <= Amounts.rateMax,
       add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote,

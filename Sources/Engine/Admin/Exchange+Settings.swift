@@ -12,7 +12,7 @@ extension Exchange {
     _ set: SetSymbolFilters, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
-    guard isAt(Command.setSymbolFilters(set).behaviour) else { throw .levelRefused }
+    guard isAt(Command.setSymbolFilters(set).behaviour) else { throw .behaviourRefused }
     let old = symbols.states[symbol].filters
     guard set.filters.isValid, allowsSizes(of: set.filters, symbol),
       set.filters.averagePriceMinutes == old.averagePriceMinutes
@@ -84,7 +84,7 @@ extension Exchange {
     _ set: SetBehaviour, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard set.version >= settings.behaviour, set.version <= newestBehaviour else {
-      throw .levelRefused
+      throw .behaviourRefused
     }
     if !isAt(Behaviour.accountRecovery), set.version >= Behaviour.accountRecovery {
       users.eraseKeysOfErasedUsers(&shared, &events)

@@ -22,7 +22,7 @@ extension Exchange {
   mutating func startAuction(
     _ start: StartAuction, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.auctions) else { throw .levelRefused }
+    guard isAt(Behaviour.auctions) else { throw .behaviourRefused }
     guard let symbol = symbols.index(of: start.symbol) else { throw .symbolUnknown }
     guard start.period.isValid else { throw .invalidDefinition }
     guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }

@@ -59,7 +59,7 @@ struct AuditLog: ~Copyable {
     number = record.number
     hash = record.hash
     writer.write(EngineRows.trailKey, row, replacing: old)
-    events.append(.people(.recorded(record)))
+    events.append(.users(.recorded(record)))
   }
 
   /// Records that notification emails have been handled for all records up to `position`. A late report from
@@ -88,7 +88,7 @@ struct AuditLog: ~Copyable {
     }
     days.removeSubrange(..<last)
     writer.write(EngineRows.trailKey, row, replacing: old)
-    events.append(.people(.trailCut(cut)))
+    events.append(.users(.trailCut(cut)))
     let note = AuditNote(
       subject: .nobody, action: AuditRecord.cutAction, details: AuditRecord.details(ofCut: cut))
     record(note, .node, stamp, &writer, &events)

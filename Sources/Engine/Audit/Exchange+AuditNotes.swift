@@ -32,7 +32,7 @@ extension Exchange {
     of command: Command, _ reply: Reply, subject: UserID, _ fields: CommandFields?
   ) -> AuditNote? {
     var found: AuditNote?
-    if case .people(let command) = command {
+    if case .users(let command) = command {
       found = users.auditNote(of: command, reply, subject)
     } else if let (action, details) = auditText(command, reply) {
       found = AuditNote(subject: subject, action: action, details: truncated(details))

@@ -10,13 +10,13 @@ extension Exchange {
   mutating func close(
     forfeiting set: SetUser, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.forfeits) else { throw .levelRefused }
+    guard isAt(Behaviour.forfeits) else { throw .behaviourRefused }
     guard set.change == .state(.closed) else { throw .invalidDefinition }
     guard actor.user >= 0, users.table[actor.user].id == set.user,
       let main = shared.customer(users.table[actor.user].account)
     else { throw .roleMissing }
     let remainders = try remainders(of: main)
-    guard Remainder.hash(of: remainders) == set.forfeited else { throw .personStateRefused }
+    guard Remainder.hash(of: remainders) == set.forfeited else { throw .userStateRefused }
     let transfers = remainders.map {
       InternalTransfer(
         from: $0.account, to: .fees, asset: $0.asset, amount: $0.amount,
@@ -29,7 +29,7 @@ extension Exchange {
     for transfer in transfers where funds.movements.contains(.transfer, transfer.id) {
       throw .fundsIDReused
     }
-    let reply = try users.setPerson(set, actor, stamp, &funds, &shared, &events)
+    let reply = try users.setUser(set, actor, stamp, &funds, &shared, &events)
     // The checks above cover every reason for which a transfer can be rejected.
     for transfer in transfers {
       _ = try funds.transfer(transfer, .admin, stamp, users, symbols, &shared, &events)
@@ -43,7 +43,7 @@ extension Exchange {
     while account != .absent {
       for asset in symbols.assets {
         let balance = shared.ledger.balance(account, asset.id)
-        guard balance.locked == 0 else { throw .personStateRefused }
+        guard balance.locked == 0 else { throw .userStateRefused }
         guard balance.free > 0 else { continue }
         found.append(
           Remainder(account: shared.accounts.id(account), asset: asset.id, amount: balance.free))

@@ -136,8 +136,8 @@ extension FundsState {
     proposing command: Command, _ proposals: [Proposal], _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
-    if case .money(.bookTransfer(let transfer)) = command { try checkNotManual(transfer, shared) }
-    if case .money(.correct(let correction)) = command {
+    if case .funds(.bookTransfer(let transfer)) = command { try checkNotManual(transfer, shared) }
+    if case .funds(.correct(let correction)) = command {
       try checkNoRepeat(correction, proposals, stamp)
     }
     guard let sent = command.sentWithdrawal,
@@ -156,7 +156,7 @@ extension Command {
   fileprivate var sentWithdrawal: (id: String, transaction: String)? {
     switch self {
     case .moveWithdrawal(let move) where move.state == .sent: (move.id, move.note)
-    case .money(.custody(.reportPayment(let payment))) where !payment.isConfirmed:
+    case .funds(.custody(.reportPayment(let payment))) where !payment.isConfirmed:
       (payment.id, payment.transaction)
     default: nil
     }

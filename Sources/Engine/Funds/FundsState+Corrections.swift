@@ -31,7 +31,7 @@ extension FundsState {
     }
     try checkLeft(correction)
     let state = users.owner(ofIndex: shared.customer(correction.to), shared)?.state
-    guard state != .closed, state != .erased else { throw .personStateRefused }
+    guard state != .closed, state != .erased else { throw .userStateRefused }
     if correction.from == .custody {
       guard shared.hasCapacity(for: amount, of: asset) else { throw .amountInvalid }
     } else {
@@ -63,7 +63,7 @@ extension FundsState {
     throws(Rejection)
   {
     for proposal in proposals where proposal.end > stamp {
-      if case .money(.correct(let other)) = proposal.command, other.record == correction.record {
+      if case .funds(.correct(let other)) = proposal.command, other.record == correction.record {
         throw .correctionProposed
       }
     }

@@ -13,7 +13,7 @@ extension FundsState {
     custody command: CustodyCommand, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard shared.isAt(command.behaviour) else { throw .levelRefused }
+    guard shared.isAt(command.behaviour) else { throw .behaviourRefused }
     switch command {
     case .reportPayment(let payment):
       return try reportPayment(payment, actor, stamp, &users, &shared, &events)
@@ -115,9 +115,9 @@ extension FundsState {
   private mutating func bind(
     _ binding: ConnectorBinding, _ users: borrowing UserState, _ shared: inout SharedState
   ) throws(Rejection) -> Reply {
-    guard let index = users.table.index(of: binding.user) else { throw .personUnknown }
+    guard let index = users.table.index(of: binding.user) else { throw .userUnknown }
     if !binding.networks.isEmpty {
-      guard users.table[index].roles.contains(.custody) else { throw .personStateRefused }
+      guard users.table[index].roles.contains(.custody) else { throw .userStateRefused }
       guard binding.networks.allSatisfy({ networks.chain($0) != nil }) else { throw .networkClosed }
       let others = custody.bindings.count { $0.user != binding.user }
       guard others < ConnectorBinding.countMax else { throw shared.reached(.connectors) }

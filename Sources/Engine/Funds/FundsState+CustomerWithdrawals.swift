@@ -13,7 +13,7 @@ extension FundsState {
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard pay.clientID.isEmpty || shared.isAt(Behaviour.withdrawalRecords) else {
-      throw .levelRefused
+      throw .behaviourRefused
     }
     let (account, permissions) = try ownAccount(pay.account, actor.acting, stamp, users, shared)
     guard permissions.contains(.withdraw), mayWithdraw(actor.acting, shared) else {
@@ -28,7 +28,7 @@ extension FundsState {
     }
     try shared.checkFeature(.withdrawals)
     let owner = shared.accounts.owner(account)
-    guard owner >= 0 else { throw .personUnknown }
+    guard owner >= 0 else { throw .userUnknown }
     let user = users.table[owner]
     let name = WithdrawnTable.Name(account: pay.account, asset: pay.asset)
     let total = withdrawn[name].total(at: stamp)

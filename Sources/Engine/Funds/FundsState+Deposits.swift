@@ -75,7 +75,7 @@ extension FundsState {
     guard let next = addresses.next(network) else { throw .addressesOut }
     move(unused: next, network, to: account, &shared)
     let address = DepositAddress(account: account, network: network, address: next, tag: "")
-    events.append(.money(.addressTaken(address)))
+    events.append(.funds(.addressTaken(address)))
     return .address(address)
   }
 
@@ -303,7 +303,7 @@ extension FundsState {
     shared.writer.write(
       EngineRows.depositKey(deposit.id), deposit.state == .gone ? nil : EngineRows.row(deposit),
       insteadOf: old.map { EngineRows.row($0) })
-    events.append(.money(.depositChanged(deposit)))
+    events.append(.funds(.depositChanged(deposit)))
   }
 
   /// Stores a deposit, and credits the account if the deposit's state says so.

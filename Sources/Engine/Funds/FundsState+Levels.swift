@@ -25,7 +25,7 @@ extension FundsState {
     guard users.policy.identityChecks.depositLevel > 0 else { return [] }
     let customer: UserID?
     switch command {
-    case .setPerson(let set): customer = set.user
+    case .setUser(let set): customer = set.user
     case .setPolicy: customer = nil
     default: return []
     }

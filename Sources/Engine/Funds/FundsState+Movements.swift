@@ -123,7 +123,7 @@ extension FundsState {
     guard state.permissions.contains(.transfer), isFromOwn, isToOwn || isToParent else {
       throw .permissionMissing
     }
-    guard !shared.accounts.isLocked(state.account) else { throw .personStateRefused }
+    guard !shared.accounts.isLocked(state.account) else { throw .userStateRefused }
   }
 
   // Returns the parent of a sub-account, or `nil`.

@@ -15,7 +15,7 @@ extension FundsState {
     guard !network.hasCustodyTerms || shared.isAt(Behaviour.chainCustody),
       !network.hasExactStep || shared.isAt(Behaviour.ethereum)
     else {
-      throw .levelRefused
+      throw .behaviourRefused
     }
     guard network.isValid else { throw .invalidDefinition }
     var network = network
@@ -63,7 +63,7 @@ extension FundsState {
     shared.writer.write(
       EngineRows.networkKey(network.asset, network.name), EngineRows.row(network),
       insteadOf: old.map { EngineRows.row($0) })
-    events.append(.money(.networkChanged(network)))
+    events.append(.funds(.networkChanged(network)))
   }
 
   mutating func setAllowances(
@@ -100,7 +100,7 @@ extension FundsState {
     shared.writer.write(
       EngineRows.holdingKey(holding.asset), EngineRows.row(holding),
       insteadOf: old.map { EngineRows.row($0) })
-    events.append(.money(.holdingChanged(holding)))
+    events.append(.funds(.holdingChanged(holding)))
     collectArrears(holding.asset, holding.reportedAt, &shared, &events)
     shared.reportBalances(&events)
     return .done

@@ -86,7 +86,7 @@ extension FundsState {
       !state.isLocked || state == .locked && shared.isAt(Behaviour.corrections)
     {
       let lock = SetUser(user: owner, change: .state(.locked))
-      if (try? users.setPerson(lock, .node, stamp, &self, &shared, &events)) != nil {
+      if (try? users.setUser(lock, .node, stamp, &self, &shared, &events)) != nil {
         let details = "state=locked note=deposit-reversed"
         notes.append(AuditNote(subject: owner, action: "person.state", details: details))
       }
@@ -97,7 +97,7 @@ extension FundsState {
   mutating func clearReversal(_ id: String, note: String, _ shared: inout SharedState)
     throws(Rejection) -> Reply
   {
-    guard shared.isAt(Behaviour.custodyChecks) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.custodyChecks) else { throw .behaviourRefused }
     try shared.check(note: note)
     guard var reversal = reversals.all[id] else { throw .reversalUnknown }
     reversal.isCleared = true

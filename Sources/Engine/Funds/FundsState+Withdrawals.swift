@@ -17,7 +17,7 @@ extension FundsState {
     let account = try checkFunds(
       request.account, request.asset, request.amount, request.id, symbols, shared)
     if key != .admin {
-      guard !shared.accounts.isLocked(account) else { throw .personStateRefused }
+      guard !shared.accounts.isLocked(account) else { throw .userStateRefused }
       // Customers with a login must withdraw through their address book.
       let owner = shared.accounts.owner(account)
       guard owner < 0 || users.table[owner].state == .invited else { throw .permissionMissing }

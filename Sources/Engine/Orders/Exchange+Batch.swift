@@ -71,7 +71,7 @@ extension Exchange {
   private func check(
     _ batch: BatchOrders, _ key: KeyID, _ stamp: Int64
   ) throws(Rejection) -> AccountIndex {
-    guard isAt(Behaviour.batchOrders) else { throw .levelRefused }
+    guard isAt(Behaviour.batchOrders) else { throw .behaviourRefused }
     let account = try trader(key, for: batch.account, at: stamp)
     guard symbols.index(of: batch.symbol) != nil else { throw .symbolUnknown }
     guard batch.count > 0, max(batch.cancels.count, batch.orders.count) <= BatchOrders.itemsMax,

@@ -175,7 +175,7 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     let account = try trader(key, for: set.account, at: stamp)
     guard isAt(set.session == 0 ? Behaviour.countdowns : Behaviour.sessionCountdowns) else {
-      throw .levelRefused
+      throw .behaviourRefused
     }
     guard (0...SetCountdown.durationMax).contains(set.duration),
       set.session == 0 ? !set.yields : set.symbol == nil

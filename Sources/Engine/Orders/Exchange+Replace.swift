@@ -54,7 +54,7 @@ extension Exchange {
   private mutating func checkAllOrNothing(
     _ replace: CancelReplace, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) -> Int32 {
-    guard isAt(Behaviour.atomicReplace) else { throw .levelRefused }
+    guard isAt(Behaviour.atomicReplace) else { throw .behaviourRefused }
     guard replace.overLimit == .doNothing else { throw .combinationNotSupported }
     let slot = try find(replace.cancel, account)
     try checkID(replace.order, replacing: slot, account, symbol, stamp)

@@ -111,7 +111,7 @@ extension Exchange {
   mutating func delist(
     _ delist: DelistSymbol, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.auctions) else { throw .levelRefused }
+    guard isAt(Behaviour.auctions) else { throw .behaviourRefused }
     guard let symbol = symbols.index(of: delist.symbol) else { throw .symbolUnknown }
     guard (0...MarketSchedule.timeMax).contains(delist.time ?? 0) else { throw .invalidDefinition }
     if let time = delist.time, time <= stamp {

@@ -12,7 +12,7 @@ extension UserState {
   /// Returns the index of the user whose proof accompanies the command, or -1. This is the sender
   /// or, for a link without a session, the link's recipient.
   func prover(of command: Command, _ actor: Actor) -> Int32 {
-    guard actor.key == .edge, case .people(.setCredentials(let set)) = command else {
+    guard actor.key == .edge, case .users(.setCredentials(let set)) = command else {
       return actor.user
     }
     return table.index(of: set.user) ?? -1
@@ -97,7 +97,7 @@ extension UserState {
       guard number < 8, user.codesLeft >> number & 1 == 1 else { throw .proofUsed }
     case .passkey(let signed):
       guard !signed.isUserVerified || shared.isAt(Behaviour.verifiedPasskeys) else {
-        throw .levelRefused
+        throw .behaviourRefused
       }
       let list = passkeys[user.id]
       guard list.entries.contains(where: { $0.number == signed.number }) else {
@@ -137,7 +137,7 @@ extension Command {
   fileprivate var isForKeys: Bool {
     switch self {
     case .transfer, .requestWithdrawal, .moveWithdrawal, .setAccountDiscount,
-      .money(.payOut), .money(.takeAddress):
+      .funds(.payOut), .funds(.takeAddress):
       true
     default: false
     }

@@ -13,16 +13,16 @@ extension UserState {
   ) throws(Rejection) -> Reply {
     switch command {
     case .bookAttempt(let book): return try countAttempt(book, stamp, &shared, &events)
-    case .addPerson(let add): return try addPerson(add, actor, stamp, &shared, &events)
+    case .addUser(let add): return try addUser(add, actor, stamp, &shared, &events)
     case .addService(let add): return try addService(add, actor, stamp, &shared, &events)
     case .setCredentials(let set):
       return try setCredentials(set, actor, stamp, &funds, &shared, &events)
     case .openSession(let open): return try openSession(open, stamp, &funds, &shared, &events)
     case .useSession: return try useSession(actor.key, stamp, &shared, &events)
     case .endSessions(let end): return try endSessions(end, actor, &shared, &events)
-    case .setPerson(let set): return try setPerson(set, actor, stamp, &funds, &shared, &events)
+    case .setUser(let set): return try setUser(set, actor, stamp, &funds, &shared, &events)
     case .setProfile(let id, let profile): return try setProfile(id, profile, actor, &shared)
-    case .erasePerson(let id): return try erasePerson(id, stamp, &funds, &shared, &events)
+    case .eraseUser(let id): return try eraseUser(id, stamp, &funds, &shared, &events)
     case .setPolicy(let policy): return try setPolicy(policy, &shared, &events)
     case .note(let note):
       guard note.isValid else { throw .invalidDefinition }
@@ -49,12 +49,12 @@ extension UserState {
     switch command {
     case .bookAttempt, .bookMail, .noteMailed, .openSession: .runNode
     case .useSession, .note, .setProfile: .useLogin
-    case .addPerson(let add): privilege(for: add, actor, shared)
+    case .addUser(let add): privilege(for: add, actor, shared)
     case .addService: .createService
     case .setCredentials: .setCredentials
     case .endSessions(let end): privilege(for: end, actor, shared)
-    case .setPerson(let set): privilege(for: set, actor, shared)
-    case .erasePerson: .erase
+    case .setUser(let set): privilege(for: set, actor, shared)
+    case .eraseUser: .erase
     case .recover: .restoreAccess
     case .setPolicy: .setPolicy
     case .decide: .decide
@@ -73,12 +73,12 @@ extension UserState {
     case .bookAttempt(let book):
       (table.find(book.subject) ?? table.find(book.subject.ofOperator)).map { table[$0].id }
         ?? .nobody
-    case .addPerson, .addService: table.nextUser
+    case .addUser, .addService: table.nextUser
     case .setCredentials(let set): set.user
     case .openSession(let open): open.user
     case .endSessions(let end): end.user
-    case .setPerson(let set): set.user
-    case .setProfile(let user, _), .erasePerson(let user): user
+    case .setUser(let set): set.user
+    case .setProfile(let user, _), .eraseUser(let user): user
     case .note(let note): note.subject
     case .issueLink(let issue): issue.user
     case .recover(let recover): recover.user
@@ -113,7 +113,7 @@ extension UserState {
         attempt.until > attempt.last
       else { return nil }
       return note("login.wait", "tries=\(attempt.count) until=\(attempt.until)")
-    case .addPerson(let add): return note("person.add", details(of: add, reply))
+    case .addUser(let add): return note("person.add", details(of: add, reply))
     case .addService(let add): return note("person.add", sealed: add.device)
     case .setCredentials(let set): return auditNote(ofCredentials: set)
     case .recover(let recover):
@@ -132,7 +132,7 @@ extension UserState {
       case .all: note("session.end", "all=true")
       case .allBut(let id): note("session.end", "but=\(id.openingRecord)")
       }
-    case .setPerson(let set):
+    case .setUser(let set):
       let reason = AuditNote.reason(set.note)
       return switch set.change {
       case .state(let state): note("person.state", "state=\(state)" + reason)
@@ -144,7 +144,7 @@ extension UserState {
       case .factorEnds(let ends): note("person.factorEnds", "on=\(ends)" + reason)
       }
     case .setProfile: return note("person.profile")
-    case .erasePerson: return note("person.erase")
+    case .eraseUser: return note("person.erase")
     case .setPolicy(let policy):
       return note(
         "policy.set",
@@ -192,7 +192,7 @@ extension UserState {
   private func details(of add: AddUser, _ reply: Reply) -> String {
     var details = "state=\(add.state)"
     if !add.roles.isEmpty { details += " roles=\(add.roles.list)" }
-    guard case .person(let id, let account) = reply else { return details }
+    guard case .user(let id, let account) = reply else { return details }
     if account != .operator { details += " account=\(account.value)" }
     if let index = table.index(of: id), table[index].heldUntil > 0 {
       details += " delayedUntil=\(table[index].heldUntil)"

@@ -13,10 +13,10 @@ extension UserState {
     _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: set.user) else { throw .personUnknown }
+    guard let index = table.index(of: set.user) else { throw .userUnknown }
     try checkOwn(index, actor)
     var user = table[index]
-    guard user.state.mayLogIn || user.state == .invited else { throw .personStateRefused }
+    guard user.state.mayLogIn || user.state == .invited else { throw .userStateRefused }
     guard set.version == user.version else { throw .proofOutdated }
     guard !user.isOperator || user.heldUntil <= stamp else { throw .invitationDelayed }
     try secret.checkCurrent(set.secret)
@@ -45,13 +45,13 @@ extension UserState {
       guard name != .none, profile.count <= UserSecrets.profileMax else {
         throw .invalidDefinition
       }
-      guard table.find(name).map({ $0 == index }) ?? true else { throw .personExists }
+      guard table.find(name).map({ $0 == index }) ?? true else { throw .userExists }
       user.name = name
       hold(&user, for: 72, stamp)
     case .addPasskey(let secrets, let passkey):
       try checkPasskeyChange(of: index, actor, shared)
       guard !passkey.isUserVerified || shared.isAt(Behaviour.verifiedPasskeys) else {
-        throw .levelRefused
+        throw .behaviourRefused
       }
       guard kept.count < PasskeyList.countMax else { throw .limitReached }
       try add(passkey, secrets, &user, stamp)
@@ -104,7 +104,7 @@ extension UserState {
   private func checkPasskeyChange(
     of index: Int32, _ actor: Actor, _ shared: borrowing SharedState
   ) throws(Rejection) {
-    guard shared.isAt(Behaviour.passkeys) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.passkeys) else { throw .behaviourRefused }
     guard actor.user == index else { throw .permissionMissing }
   }
 
@@ -150,7 +150,7 @@ extension UserState {
     _ shared: borrowing SharedState
   ) throws(Rejection) {
     guard step != 0 else { return }
-    guard shared.isAt(Behaviour.accountRecovery) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.accountRecovery) else { throw .behaviourRefused }
     guard step <= stamp / Self.stepLength + 2 else { throw .proofUsed }
     user.lastStep = max(user.lastStep, step)
   }

@@ -17,20 +17,20 @@ extension UserState {
     identity command: IdentityCommand, _ actor: Actor, _ stamp: Int64,
     _ funds: inout FundsState, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard shared.isAt(Behaviour.openID) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.openID) else { throw .behaviourRefused }
     switch command {
     case .signUp(let add, let new): return try signUp(add, new, actor, stamp, &shared, &events)
     case .logIn(let open, let proof):
       return try logIn(open, proof, stamp, &funds, &shared, &events)
     case .link(let user, let new):
       try checkCustomer(user, isSender: actor)
-      guard identities[user] == nil else { throw .personStateRefused }
+      guard identities[user] == nil else { throw .userStateRefused }
       try check(new, stamp)
       link(new, to: user, usedAt: new.proof.startedAt, stamp, &shared)
     case .unlink(let user):
       try checkCustomer(user, isSender: actor)
       guard identities[user] != nil, table[actor.user].hasPassword else {
-        throw .personStateRefused
+        throw .userStateRefused
       }
       identities.remove(user, &shared.writer)
     case .reseal(let hashes):
@@ -59,7 +59,7 @@ extension UserState {
     }
     try check(new, stamp)
     let user = table.nextUser
-    let reply = try addPerson(add, actor, stamp, &shared, &events)
+    let reply = try addUser(add, actor, stamp, &shared, &events)
     // The login that follows consumes the proof.
     link(new, to: user, usedAt: 0, stamp, &shared)
     return reply
@@ -70,7 +70,7 @@ extension UserState {
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let entry = identities[open.user], entry.identity == proof.identity else {
-      throw .personUnknown
+      throw .userUnknown
     }
     guard proof.startedAt > entry.usedAt, proof.startedAt <= stamp + Self.clockSkewMax else {
       throw .proofOutdated
@@ -92,7 +92,7 @@ extension UserState {
     }
     guard new.proof.startedAt <= stamp + Self.clockSkewMax else { throw .proofOutdated }
     try secret.checkCurrent(new.secret)
-    guard identities.owner(of: new.proof.identity) == nil else { throw .personExists }
+    guard identities.owner(of: new.proof.identity) == nil else { throw .userExists }
   }
 
   private mutating func link(
@@ -140,7 +140,7 @@ extension UserState {
   {
     let note: AuditNote?
     switch command {
-    case .signUp(let add, _): note = auditNote(of: .addPerson(add), reply, subject)
+    case .signUp(let add, _): note = auditNote(of: .addUser(add), reply, subject)
     case .logIn(let open, _): note = auditNote(of: .openSession(open), reply, subject)
     case .link: return AuditNote(subject: subject, action: "identity.link", details: "")
     case .unlink: return AuditNote(subject: subject, action: "identity.unlink", details: "")

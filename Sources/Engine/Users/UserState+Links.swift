@@ -63,11 +63,11 @@ extension UserState {
     _ issue: IssueLink, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard shared.isAt(Behaviour.revokedLinks) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.revokedLinks) else { throw .behaviourRefused }
     guard issue.note.isValid else { throw .invalidDefinition }
-    guard let index = table.index(of: issue.user) else { throw .personUnknown }
+    guard let index = table.index(of: issue.user) else { throw .userUnknown }
     let user = table[index]
-    guard user.state.mayLogIn || user.state == .invited else { throw .personStateRefused }
+    guard user.state.mayLogIn || user.state == .invited else { throw .userStateRefused }
     guard issue.version == user.version else { throw .proofOutdated }
     replaceLinks(of: index, issuer: actor.userID, stamp, &shared, &events)
     return .done

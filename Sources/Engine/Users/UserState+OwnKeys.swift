@@ -17,7 +17,7 @@ extension UserState {
   ) throws(Rejection) -> Reply {
     var user = table[actor.user]
     try checkOwnAccount(create.account, actor, shared)
-    guard user.state == .active else { throw .personStateRefused }
+    guard user.state == .active else { throw .userStateRefused }
     let today = UInt16(clamping: stamp / Attempt.day)
     if user.keysDay != today { (user.keysDay, user.keysToday) = (today, 0) }
     guard user.keysToday < Self.keysPerDay, user.keysMade < Self.keysMax else {

@@ -64,16 +64,16 @@ extension UserState {
     of command: Command, _ funds: borrowing FundsState, _ shared: borrowing SharedState
   ) -> ShortHash {
     switch command {
-    case .money(.setNetwork(let network)):
+    case .funds(.setNetwork(let network)):
       funds.networks[network.asset, network.name].map {
         ShortHash(SHA256.of(EngineRows.row($0)))
       } ?? .none
     // A dropped deposit can be reported again under the same id with other contents.
-    case .money(.custody(.reviewDeposit(let review))):
+    case .funds(.custody(.reviewDeposit(let review))):
       funds.deposits[review.id].map { ShortHash(SHA256.of($0.record.row)) } ?? .none
     case .setFeeSchedule: ShortHash(bits: shared.feeScheduleHash)
-    case .people(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
-    case .people(.setPerson(let set)) where shared.isAt(Behaviour.strictApprovals):
+    case .users(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
+    case .users(.setUser(let set)) where shared.isAt(Behaviour.strictApprovals):
       base(ofChange: set)
     default: .none
     }
@@ -96,7 +96,7 @@ extension UserState {
     _ proposal: Proposal, _ funds: borrowing FundsState, _ shared: borrowing SharedState
   ) -> Bool {
     // A user change proposed before behaviour version 7 has no base hash.
-    if case .people(.setPerson) = proposal.command, proposal.base == .none { return false }
+    if case .users(.setUser) = proposal.command, proposal.base == .none { return false }
     return proposal.base != base(of: proposal.command, funds, shared)
   }
 

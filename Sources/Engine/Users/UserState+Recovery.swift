@@ -82,16 +82,16 @@ extension UserState {
     _ recover: RecoverUser, _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: recover.user) else { throw .personUnknown }
+    guard let index = table.index(of: recover.user) else { throw .userUnknown }
     let old = table[index]
     guard old.state == .locked, let account = shared.customer(old.account) else {
-      throw .personStateRefused
+      throw .userStateRefused
     }
     guard recover.version == old.version else { throw .proposalOutdated }
     guard recover.name != .none, !recover.key.isEmpty else { throw .invalidDefinition }
     try shared.check(note: recover.note)
     try secret.checkCurrent(recover.secret)
-    guard table.find(recover.name).map({ $0 == index }) ?? true else { throw .personExists }
+    guard table.find(recover.name).map({ $0 == index }) ?? true else { throw .userExists }
 
     var user = old
     let secrets = UserSecrets(key: recover.key)

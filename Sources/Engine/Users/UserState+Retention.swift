@@ -27,7 +27,7 @@ extension UserState {
     // A user with a balance is kept until it is paid out. A user with many accounts must be erased
     // manually.
     guard
-      (try? erasePerson(
+      (try? eraseUser(
         id, stamp, accountsMax: Self.autoErasureAccountsMax, &funds, &shared, &events)) != nil
     else {
       return

@@ -17,7 +17,7 @@ extension UserState {
     secret = name
     secretHash = shared.writer.write(
       EngineRows.secretKey, EngineRows.row(name), replacing: secretHash)
-    events.append(.people(.secretChanged(name)))
+    events.append(.users(.secretChanged(name)))
     return .done
   }
 

@@ -56,9 +56,9 @@ extension UserState {
     _ open: OpenSession, isByProvider: Bool = false, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: open.user) else { throw .personUnknown }
+    guard let index = table.index(of: open.user) else { throw .userUnknown }
     var user = table[index]
-    guard user.state == .active || user.state == .pending else { throw .personStateRefused }
+    guard user.state == .active || user.state == .pending else { throw .userStateRefused }
     let isService = !user.roles.isDisjoint(with: .services)
     let isFitting: Bool =
       switch open.scope {
@@ -104,7 +104,7 @@ extension UserState {
   {
     table.add(session)
     shared.writer.write(EngineRows.sessionKey(session.id), EngineRows.row(session), replacing: 0)
-    events.append(.people(.sessionChanged(session)))
+    events.append(.users(.sessionChanged(session)))
     return .key(session.id)
   }
 
@@ -135,14 +135,14 @@ extension UserState {
     let key = EngineRows.sessionKey(id)
     shared.writer.write(
       key, EngineRows.row(new), replacing: RowHash.of(key: key, value: EngineRows.row(old)))
-    events.append(.people(.sessionChanged(new)))
+    events.append(.users(.sessionChanged(new)))
     return .done
   }
 
   mutating func endSessions(
     _ end: EndSessions, _ actor: Actor, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: end.user) else { throw .personUnknown }
+    guard let index = table.index(of: end.user) else { throw .userUnknown }
     try checkOwn(index, actor, orAnyOf: [.support, .risk, .admin])
     switch end.which {
     case .all: endSessions(of: index, but: .edge, &shared, &events)
@@ -173,6 +173,6 @@ extension UserState {
     table.remove(session: slot)
     let key = EngineRows.sessionKey(session.id)
     shared.writer.delete(key, hash: RowHash.of(key: key, value: EngineRows.row(session)))
-    events.append(.people(.sessionEnded(session.id)))
+    events.append(.users(.sessionEnded(session.id)))
   }
 }

@@ -10,7 +10,7 @@ import Wire
 extension UserState {
   // MARK: Adding
 
-  mutating func addPerson(
+  mutating func addUser(
     _ add: AddUser, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -19,7 +19,7 @@ extension UserState {
       add.state == .invited || add.state == .pending || add.state == .active
     else { throw .invalidDefinition }
     try secret.checkCurrent(add.secret)
-    guard table.find(add.name) == nil else { throw .personExists }
+    guard table.find(add.name) == nil else { throw .userExists }
     guard table.count < UserTable.countMax else { throw shared.reached(.users) }
     var user = User(
       id: table.nextUser, name: add.name, state: add.state, roles: add.roles, level: add.level,
@@ -36,7 +36,7 @@ extension UserState {
       else {
         throw .accountUnknown
       }
-      guard shared.accounts.links[Int(index)].owner < 0 else { throw .personExists }
+      guard shared.accounts.links[Int(index)].owner < 0 else { throw .userExists }
       user.account = account
     case .newAccount:
       guard shared.accounts.count < AccountTable.countMax else { throw shared.reached(.accounts) }
@@ -52,14 +52,14 @@ extension UserState {
     }
     recordInvitation(of: user, actor, &shared)
     publish(user, was: nil, shared, &events)
-    return .person(user.id, user.account)
+    return .user(user.id, user.account)
   }
 
   mutating func addService(
     _ add: AddService, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard shared.isAt(Behaviour.strictApprovals) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.strictApprovals) else { throw .behaviourRefused }
     guard add.user.state == .active, !add.user.roles.isDisjoint(with: .services) else {
       throw .invalidDefinition
     }
@@ -67,7 +67,7 @@ extension UserState {
     let session = Session(
       id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), user: table.nextUser,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)
-    _ = try addPerson(add.user, actor, stamp, &shared, &events)
+    _ = try addUser(add.user, actor, stamp, &shared, &events)
     return start(session, &shared, &events)
   }
 
@@ -100,15 +100,15 @@ extension UserState {
       && (user.state == .invited || !shared.isAt(Behaviour.corrections))
   }
 
-  mutating func setPerson(
+  mutating func setUser(
     _ set: SetUser, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: set.user) else { throw .personUnknown }
+    guard let index = table.index(of: set.user) else { throw .userUnknown }
     var user = table[index]
     let isOwn = actor.user == index
     if !isOwn, actor.user >= 0, !table[actor.user].isOperator { throw .roleMissing }
-    guard user.state != .erased else { throw .personStateRefused }
+    guard user.state != .erased else { throw .userStateRefused }
     try shared.check(note: set.note)
     switch set.change {
     case .state(let state):
@@ -116,7 +116,7 @@ extension UserState {
       if !isOwn, actor.user >= 0, user.isOperator {
         guard table[actor.user].roles.contains(.admin) else { throw .roleMissing }
       }
-      guard user.state.leads(to: state) else { throw .personStateRefused }
+      guard user.state.leads(to: state) else { throw .userStateRefused }
       if isOwn, !user.isOperator, state == .closed {
         try checkEmpty(user, allowsBalances: set.forfeited != .none, funds, shared)
       }
@@ -142,12 +142,12 @@ extension UserState {
       user.heldUntil = time
     case .isWatched(let isWatched): user.isWatched = isWatched
     case .factorEnds(let ends):
-      guard user.hasFactor || !ends else { throw .personStateRefused }
+      guard user.hasFactor || !ends else { throw .userStateRefused }
       guard !isOwn || !ends else { throw .roleMissing }
       // Neither a cancellation nor another reset may revive factors that have expired.
       let hasExpired =
         shared.isAt(Behaviour.passkeys) && user.hasFactor && !user.needsCode(at: stamp)
-      guard ends || !hasExpired else { throw .personStateRefused }
+      guard ends || !hasExpired else { throw .userStateRefused }
       user.factorEnds = hasExpired ? stamp : ends ? stamp + Attempt.day : 0
       if ends { hold(&user, for: 24 + 72, stamp) }
     }
@@ -171,9 +171,9 @@ extension UserState {
   mutating func setProfile(
     _ id: UserID, _ profile: [UInt8], _ actor: Actor, _ shared: inout SharedState
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: id) else { throw .personUnknown }
+    guard let index = table.index(of: id) else { throw .userUnknown }
     try checkOwn(index, actor)
-    guard table[index].state != .erased else { throw .personStateRefused }
+    guard table[index].state != .erased else { throw .userStateRefused }
     guard profile.count <= UserSecrets.profileMax else { throw .invalidDefinition }
     put(profile: profile, of: index, &shared)
     return .done
@@ -181,14 +181,14 @@ extension UserState {
 
   /// Erases a user's personal data, keeping the account and its history. Rejects a user with more
   /// than `accountsMax` accounts.
-  mutating func erasePerson(
+  mutating func eraseUser(
     _ id: UserID, _ stamp: Int64, accountsMax: Int = .max, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: id) else { throw .personUnknown }
+    guard let index = table.index(of: id) else { throw .userUnknown }
     if table[index].state == .erased { return .done }
-    guard table[index].state == .closed else { throw .personStateRefused }
-    guard !isRetained(table[index], stamp) else { throw .personKept }
+    guard table[index].state == .closed else { throw .userStateRefused }
+    guard !isRetained(table[index], stamp) else { throw .userKept }
     try checkEmpty(table[index], accountsMax: accountsMax, funds, shared)
     release(name: table[index].name, stamp, &shared)
     erase(index, &funds, &shared, &events)
@@ -259,7 +259,7 @@ extension UserState {
     passkeys.remove(nil, of: id, &shared.writer)
     // A proposed recovery contains the user's key.
     for (at, proposal) in proposals.all.enumerated().reversed() {
-      if case .people(.recover(let recover)) = proposal.command, recover.user == id {
+      if case .users(.recover(let recover)) = proposal.command, recover.user == id {
         end(proposal: at, &shared)
       }
     }
@@ -283,7 +283,7 @@ extension UserState {
       guard allowsBalances || shared.ledger.isEmpty(account),
         !funds.expectsDeposit(shared.accounts.id(account))
       else {
-        throw .personStateRefused
+        throw .userStateRefused
       }
       account =
         account == own
@@ -308,12 +308,12 @@ extension UserState {
       let able = activeApprovers
       guard able.contains(where: { $0.roles.contains(.admin) }),
         able.count > Int(policy.approvalsRequired)
-      else { throw .personStateRefused }
+      else { throw .userStateRefused }
     }
     self.policy = policy
     policyHash = shared.writer.write(
       EngineRows.policyKey, EngineRows.row(policy), replacing: policyHash)
-    events.append(.people(.policyChanged(policy)))
+    events.append(.users(.policyChanged(policy)))
     return .done
   }
 
@@ -330,7 +330,7 @@ extension UserState {
       noticeHash = 0
     }
     self.notice = notice
-    events.append(.people(.noticeChanged(notice)))
+    events.append(.users(.noticeChanged(notice)))
     return .done
   }
 
@@ -383,7 +383,7 @@ extension UserState {
   private func publish(
     _ user: User, was old: User?, _ shared: borrowing SharedState, _ events: inout EventBatch
   ) {
-    events.append(.people(.personChanged(user)))
+    events.append(.users(.userChanged(user)))
     if shared.isAt(Behaviour.customerEvents), let change = CustomerChange(from: old, to: user) {
       events.append(.customerChanged(change))
     }

@@ -36,6 +36,6 @@ extension KeyID {
     Request(
       header: CommandHeader(
         requestID: RequestID(bytes: Random.bytes(32)), key: self, timestamp: 0,
-        deadline: time + 2_000_000), command: .people(.useSession))
+        deadline: time + 2_000_000), command: .users(.useSession))
   }
 }

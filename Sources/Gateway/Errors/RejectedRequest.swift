@@ -37,7 +37,7 @@ struct RejectedRequest {
     case .deadlinePassed: .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing: .keyRejected
     case .sessionUnknown: rejected(Self.disabled, .permission)
-    case .personStateRefused: rejected(Self.disabled, .account)
+    case .userStateRefused: rejected(Self.disabled, .account)
     case .verificationMissing:
       rejected(
         "Trading needs a higher verification level. Verify your identity on the exchange's website.",
@@ -45,7 +45,7 @@ struct RejectedRequest {
     case .symbolUnknown: .invalidSymbol
     case .amountInvalid, .invalidDefinition, .assetUnknown, .permissionsExceedAccount:
       APIError(400, -1130, "Invalid data sent for a parameter.")
-    case .levelRefused: .notSupported.because(.version)
+    case .behaviourRefused: .notSupported.because(.version)
     case .accountExists, .apiKeyExists, .assetExists, .symbolExists, .fundsIDReused,
       .genesisRepeated:
       .notSupported.because(.unsupported)
@@ -146,9 +146,9 @@ struct RejectedRequest {
 
     // Funds and users. Binance has no error for these, so only the identity names the cause.
     case .addressesOut: FundsRejection.noDepositAddress.error
-    case .withdrawalUnknown, .withdrawalStateRefused, .secretOutdated, .personUnknown,
-      .personExists,
-      .proofOutdated, .proofUsed, .roleMissing, .proposalUnknown, .proposalOutdated, .personKept,
+    case .withdrawalUnknown, .withdrawalStateRefused, .secretOutdated, .userUnknown,
+      .userExists,
+      .proofOutdated, .proofUsed, .roleMissing, .proposalUnknown, .proposalOutdated, .userKept,
       .invitationDelayed, .networkClosed, .notMainAccount, .factorMissing, .withdrawalsHeld,
       .payeeUnknown, .payeeTooNew, .withdrawalSize, .withdrawalStep, .allowanceExceeded,
       .withdrawalsOpen, .payeesFull, .payeeExists, .addressUnknown, .depositDiffers,

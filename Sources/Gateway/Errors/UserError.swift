@@ -59,9 +59,9 @@ extension UserError {
   public init(_ rejection: Rejection) {
     self =
       switch rejection {
-      case .personUnknown: .unknown(.user)
-      case .personExists: .taken
-      case .personStateRefused: .state(.accountState)
+      case .userUnknown: .unknown(.user)
+      case .userExists: .taken
+      case .userStateRefused: .state(.accountState)
       case .proofOutdated: .outdated
       case .proofUsed: .used
       case .proofMissing: .code
@@ -94,7 +94,7 @@ extension UserError {
         .state(.withdrawalRules)
       case .deadlinePassed, .secretOutdated: .busy
       case .featureRefused: .unavailable(.disabledFeature)
-      case .levelRefused: .state(.version)
+      case .behaviourRefused: .state(.version)
       case .invalidDefinition: .input(.outOfRange)
       // Only API keys, orders, operators and connectors cause these.
       case .timestampAhead, .keyRevoked, .tooManyOrders10Seconds, .tooManyOrdersDay, .symbolUnknown,
@@ -111,7 +111,7 @@ extension UserError {
         .filterExchangeMaxOrderLists, .filterMaxAsset, .orderUnknown, .cancelIDsDisagree,
         .cancelRestricted, .noOpenOrders, .accountUnknown, .accountExists, .apiKeyExists,
         .assetExists, .symbolExists, .genesisRepeated, .proposalUnknown, .proposalOutdated,
-        .personKept, .invitationDelayed, .addressUnknown, .depositDiffers, .depositCredited,
+        .userKept, .invitationDelayed, .addressUnknown, .depositDiffers, .depositCredited,
         .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown, .depositUnknown,
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,

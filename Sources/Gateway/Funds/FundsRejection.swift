@@ -45,7 +45,7 @@ extension FundsRejection {
       let isLevel = rejection == .networkClosed && network?.takesWithdrawals == true
       self = .withdrawalsClosed(asset, pay.network, isLevel: isLevel)
     case .notMainAccount: self = .subAccount
-    case .personStateRefused: self = .withdrawalsDisabled
+    case .userStateRefused: self = .withdrawalsDisabled
     case .factorMissing: self = .factorMissing
     case .withdrawalsHeld:
       self = .held(until: model.catalog.directory.user(owning: pay.account)?.heldUntil ?? time)

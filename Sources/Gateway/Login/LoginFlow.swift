@@ -222,10 +222,10 @@ public struct LoginFlow: Sendable {
     let open: UserCommand =
       entry.identity.map { .identity(.logIn(command, $0)) } ?? .openSession(command)
     let refused: @Sendable (Rejection) -> Action? = {
-      let isSpent = entry.identity != nil && ($0 == .proofOutdated || $0 == .personUnknown)
+      let isSpent = entry.identity != nil && ($0 == .proofOutdated || $0 == .userUnknown)
       return isSpent ? UserSteps.fail(.openID(.expired)) : nil
     }
-    return steps.submit(.people(open), as: .edge, refused: refused) { reply, stamp in
+    return steps.submit(.users(open), as: .edge, refused: refused) { reply, stamp in
       guard case .key(let id) = reply else { return UserSteps.fail(.unclear) }
       return .respond(
         response(
@@ -243,6 +243,6 @@ public struct LoginFlow: Sendable {
     let note = AuditNote(
       subject: user.id, action: "login.code", details: entry.identity == nil ? "" : "via=openid",
       sealed: PersonalDataCipher(secrets, vault)?.seal(entry.device) ?? [])
-    return steps.submit(.people(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
+    return steps.submit(.users(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
   }
 }

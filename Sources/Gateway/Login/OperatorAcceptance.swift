@@ -139,7 +139,7 @@ extension OperatorAuthenticator {
         user: applicant.user.id, version: applicant.user.version, change: .password(secrets),
         vault)
       set.confirmedStep = confirmedStep
-      let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
+      let command = ProvenCommand(proof: proof, command: .users(.setCredentials(set)))
       let refused: @Sendable (Rejection) -> Action? = { applicant.link.reject(.init($0), steps) }
       return steps.submit(.proven(command), as: .edge, refused: refused) { _, _ in
         .respond(

@@ -109,7 +109,7 @@ public struct UserSteps: Sendable {
 
   /// Records an attempt before credentials are checked, and continues unless it is rate limited.
   public func book(_ attempt: BookAttempt, then: @escaping @Sendable () -> Action) -> Action {
-    submit(.people(.bookAttempt(attempt)), as: .edge) { reply, stamp in
+    submit(.users(.bookAttempt(attempt)), as: .edge) { reply, stamp in
       guard case .wait(let until) = reply, until > stamp else { return then() }
       // Too many wrong codes have ended the session.
       if until == .max { return Self.fail(.login) }
@@ -125,7 +125,7 @@ public struct UserSteps: Sendable {
       guard count >= BookAttempt.triesPerWait else { return failure }
       // The engine ends a session when an attempt beyond the limit is recorded.
       return submit(
-        .people(.bookAttempt(attempt)), as: .edge, refused: { _ in failure },
+        .users(.bookAttempt(attempt)), as: .edge, refused: { _ in failure },
         then: { _, _ in failure })
     }
   }

@@ -145,7 +145,7 @@ package struct PasskeyEnrolment: Sendable {
   private func proven(_ command: UserCommand, _ proof: Proof, _ cipher: PersonalDataCipher)
     -> Command
   {
-    .proven(ProvenCommand(proof: proof, command: .people(command), device: cipher.seal(device)))
+    .proven(ProvenCommand(proof: proof, command: .users(command), device: cipher.seal(device)))
   }
 
   private func verify(

@@ -156,7 +156,7 @@ public final class Directory: Sendable {
     }
     try rows.each(EngineRows.userPrefix, EngineRows.decodeUser) { user throws(WireError) in
       guard list.withLock({ $0.isNext(user.id) }) else { throw .invalid("person row") }
-      fold(.personChanged(user))
+      fold(.userChanged(user))
     }
     try rows.each(EngineRows.sessionPrefix, EngineRows.decodeSession) { fold(.sessionChanged($0)) }
     if let policy = try rows.row(EngineRows.policyKey) {

@@ -114,7 +114,7 @@ struct UserList: ~Copyable {
 
   mutating func fold(_ event: UserEvent) {
     switch event {
-    case .personChanged(let user): put(user)
+    case .userChanged(let user): put(user)
     case .sessionChanged(let session): put(session)
     case .sessionEnded(let id): end(id)
     case .policyChanged(let policy): self.policy = policy

@@ -40,10 +40,10 @@ struct SearchIndex {
   mutating func note(_ event: Event) {
     guard isStarted else { return }
     switch event {
-    case .money(.addressTaken(let address)): add(address)
-    case .money(.depositChanged(let deposit)): add(deposit)
+    case .funds(.addressTaken(let address)): add(address)
+    case .funds(.depositChanged(let deposit)): add(deposit)
     case .withdrawalChanged(let withdrawal): add(withdrawal)
-    case .people(.recorded(let record)) where record.note.action == "person.profile":
+    case .users(.recorded(let record)) where record.note.action == "person.profile":
       renamed.append(record.note.subject)
       // Starting again bounds the list on a node where searches are rare.
       if renamed.count > Self.profilesPerSlice { (renamed, lastNamed) = ([], nil) }

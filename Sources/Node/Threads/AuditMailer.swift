@@ -70,7 +70,7 @@ struct AuditMailer {
       let done = outbox.firstRecord.map { $0 - 1 } ?? seen
       if done >= recorded + Self.progressInterval || done > recorded && outbox.firstRecord == nil {
         recorded = done
-        submit(.people(.noteMailed(done)), at: time)
+        submit(.users(.noteMailed(done)), at: time)
       }
       // Wait until the outbox has capacity for another page.
       guard seen < newest, outbox.recordCount < Self.pageLength else { return }
@@ -100,7 +100,7 @@ struct AuditMailer {
   func recordUndeliverable(_ mail: Mail, at time: Int64) {
     let note = AuditNote(
       subject: mail.user, action: "mail.refused", details: "record=\(mail.record ?? 0)")
-    submit(.people(.note(note)), at: time)
+    submit(.users(.note(note)), at: time)
   }
 
   private func readPage(after seen: UInt64?, at time: Int64) {

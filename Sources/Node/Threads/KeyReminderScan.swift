@@ -29,7 +29,7 @@ enum KeyReminderScan {
           let next = step(after: last, shared)
           return KeyReminder.note(for: key, model, failure: end) { note in
             guard let note else { return next }
-            return .submit(AuditMailer.request(.people(.note(note)), at: time)) { _ in next }
+            return .submit(AuditMailer.request(.users(.note(note)), at: time)) { _ in next }
           }
         }
         return step(after: last, shared)

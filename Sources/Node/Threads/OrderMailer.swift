@@ -44,7 +44,7 @@ struct OrderMailer {
         .readState(
           then: { post((try? read($0)) ?? .failed) }, failure: Response(status: 503, body: []))
       case .record(let note):
-        .submit(AuditMailer.request(.people(.note(note)), at: time)) {
+        .submit(AuditMailer.request(.users(.note(note)), at: time)) {
           if case .reply(.done, _, _) = $0 { post(.recorded) } else { post(.failed) }
         }
       }

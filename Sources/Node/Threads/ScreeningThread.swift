@@ -157,7 +157,7 @@ final class ScreeningThread: Sendable {
       requestID: RequestID(bytes: Random.bytes(32)), key: .edge, timestamp: 0,
       deadline: shared.clusterTime + Self.stepTimeout)
     let slot = Slot<Bool>()
-    let action = Action.submit(Request(header: header, command: .money(.custody(verdict)))) { _ in
+    let action = Action.submit(Request(header: header, command: .funds(.custody(verdict)))) { _ in
       slot.set(true)
       return .respond(Response(body: []))
     }

@@ -33,8 +33,8 @@ extension Command {
     switch parts.body {
     case .order(_, let behaviour): behaviour
     case .admin(let command): command.behaviour
-    case .people(let command): command.behaviour
-    case .money(let command): command.behaviour
+    case .users(let command): command.behaviour
+    case .funds(let command): command.behaviour
     case .proven(let proven): max(proven.proof.behaviour, proven.command.behaviour)
     }
   }
@@ -43,8 +43,8 @@ extension Command {
     switch parts.body {
     case .order(let privilege, _): .fixed(privilege)
     case .admin(let command): .fixed(command.privilege)
-    case .people(let command): .dependsOnUsers(command)
-    case .money(let command): .fixed(command.privilege)
+    case .users(let command): .dependsOnUsers(command)
+    case .funds(let command): .fixed(command.privilege)
     case .proven(let proven): proven.command.requiredPrivilege
     }
   }

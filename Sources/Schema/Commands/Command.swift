@@ -51,7 +51,7 @@ public struct Request: Hashable, Sendable {
   package static func lookup(_ id: RequestID) -> Request {
     var request = Request(
       header: CommandHeader(requestID: id, key: .edge, timestamp: 0, deadline: 0),
-      command: .people(.bookMail(.none)))
+      command: .users(.bookMail(.none)))
     request.isLookup = true
     return request
   }
@@ -119,8 +119,8 @@ public enum Command: Hashable, Sendable {
   /// The first entry of every log.
   case genesis(GenesisMark)
 
-  indirect case people(UserCommand)
-  indirect case money(FundsCommand)
+  indirect case users(UserCommand)
+  indirect case funds(FundsCommand)
   indirect case proven(ProvenCommand)
 }
 
@@ -165,9 +165,9 @@ package enum CommandKind: UInt16, CaseIterable {
   case setFeatures = 32
   case setTradeGroup = 40
   case setSelfTradeRules = 41
-  case people = 50
+  case users = 50
   case proven = 51
-  case money = 52
+  case funds = 52
 
   /// The highest layout version that can be decoded. A command is written in an older layout when
   /// that suffices, so that older binaries can decode it.
@@ -191,8 +191,8 @@ extension Command {
     /// An order command, with its privilege and behaviour version. Its codec is handwritten.
     case order(Privilege, UInt32 = Behaviour.first)
     case admin(any AdminCommand)
-    case people(UserCommand)
-    case money(FundsCommand)
+    case users(UserCommand)
+    case funds(FundsCommand)
     case proven(ProvenCommand)
   }
 
@@ -242,9 +242,9 @@ extension Command {
     case .setSelfTradeRules(let body): (.setSelfTradeRules, .admin(body))
     case .setBehaviour(let body): (.setBehaviour, .admin(body))
     case .setFeatures(let body): (.setFeatures, .admin(body))
-    case .people(let body): (.people, .people(body))
+    case .users(let body): (.users, .users(body))
     case .proven(let body): (.proven, .proven(body))
-    case .money(let body): (.money, .money(body))
+    case .funds(let body): (.funds, .funds(body))
     }
   }
 
@@ -292,9 +292,9 @@ extension Command {
     case .setSelfTradeRules: try .setSelfTradeRules(.decode(&r, version: version))
     case .setBehaviour: try .setBehaviour(.decode(&r, version: version))
     case .setFeatures: try .setFeatures(.decode(&r, version: version))
-    case .people: try .people(r.read())
+    case .users: try .users(r.read())
     case .proven: try .proven(r.read())
-    case .money: try .money(r.read())
+    case .funds: try .funds(r.read())
     }
   }
 }

@@ -54,7 +54,7 @@ public enum CommandCodec {
     let limit =
       switch kind {
       case .batchOrders: batchBytesMax
-      case .people: userBytesMax
+      case .users: userBytesMax
       // A command with an authentication proof contains another command and the encrypted device
       // details.
       case .proven: frameBytesMax + AuditNote.sealedMax
@@ -199,8 +199,8 @@ public enum CommandCodec {
     switch body {
     case .order: encodeOrder(command, into: &writer)
     case .admin(let command): command.encode(into: &writer)
-    case .people(let command): writer.write(command)
-    case .money(let command): writer.write(command)
+    case .users(let command): writer.write(command)
+    case .funds(let command): writer.write(command)
     case .proven(let proven): writer.write(proven)
     }
   }

@@ -45,17 +45,17 @@ package struct CommandSummary {
 
   private mutating func addSubject(_ command: Command) {
     switch command {
-    case .people(.setCredentials(let set)): add("person", set.user.value)
-    case .people(.openSession(let open)), .people(.identity(.logIn(let open, _))):
+    case .users(.setCredentials(let set)): add("person", set.user.value)
+    case .users(.openSession(let open)), .users(.identity(.logIn(let open, _))):
       add("person", open.user.value)
-    case .people(.endSessions(let end)): add("person", end.user.value)
-    case .people(.setProfile(let user, _)), .people(.identity(.link(let user, _))),
-      .people(.identity(.unlink(let user))):
+    case .users(.endSessions(let end)): add("person", end.user.value)
+    case .users(.setProfile(let user, _)), .users(.identity(.link(let user, _))),
+      .users(.identity(.unlink(let user))):
       add("person", user.value)
-    case .people(.decide(let decision)):
+    case .users(.decide(let decision)):
       add("proposal", decision.proposal)
       add("agrees", decision.agrees)
-    case .money(.takeAddress(let account, let network)):
+    case .funds(.takeAddress(let account, let network)):
       add("account", account.value)
       add("network", network)
     default: break
@@ -150,10 +150,10 @@ extension Command {
       Mirror(reflecting: value).children.first.map { $0.label ?? "" } ?? "\(value)"
     }
     return switch self {
-    case .people(.identity(let command)): "identity." + name(command)
-    case .people(let command): name(command)
-    case .money(.custody(let command)): name(command)
-    case .money(let command): name(command)
+    case .users(.identity(let command)): "identity." + name(command)
+    case .users(let command): name(command)
+    case .funds(.custody(let command)): name(command)
+    case .funds(let command): name(command)
     default: "\(parts.kind)"
     }
   }

@@ -114,7 +114,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case limitReached = 81
 
   /// The command needs a newer behaviour version, or requests a version that cannot be set.
-  case levelRefused = 154
+  case behaviourRefused = 154
 
   // Withdrawals
   case withdrawalUnknown = 160
@@ -124,11 +124,11 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   // Users
   /// The value was encrypted with a cluster secret that is no longer current.
   case secretOutdated = 168
-  case personUnknown = 170
+  case userUnknown = 170
   /// The login name is taken, or the account already has an owner.
-  case personExists = 171
+  case userExists = 171
   /// The user's current state does not allow this action.
-  case personStateRefused = 172
+  case userStateRefused = 172
   /// The owner's verification level is below `IdentityChecks.tradeLevel`.
   case verificationMissing = 266
   /// The user's credentials changed after they were verified for this command.
@@ -146,7 +146,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   /// The state that the proposal would replace has changed since it was proposed.
   case proposalOutdated = 179
   /// The retention period for the closed user's data has not elapsed.
-  case personKept = 169
+  case userKept = 169
   /// The admin token issued this invitation, and its delay has not passed (`User.heldUntil`).
   case invitationDelayed = 200
 

@@ -97,7 +97,7 @@ public enum Reply: Hashable, Sendable {
   case funds(free: Int64, repeated: Bool)
   case done
   /// A user and, for a customer, their account.
-  case person(UserID, AccountID)
+  case user(UserID, AccountID)
   /// The result of counting a rate-limited attempt, such as a login. The caller may proceed only if
   /// `until` is not in the future.
   case wait(until: Int64)

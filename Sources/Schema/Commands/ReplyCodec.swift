@@ -100,7 +100,7 @@ public enum ReplyCodec {
       writer.i64(free)
       writer.bool(repeated)
     case .done: writer.u8(Tag.done.rawValue)
-    case .person, .wait, .proposed, .withdrawal, .payee, .address, .deposit, .stock, .delisted:
+    case .user, .wait, .proposed, .withdrawal, .payee, .address, .deposit, .stock, .delisted:
       encodeUsers(reply, into: &writer)
     case .listPlaced(let placed):
       writer.u8(Tag.listPlaced.rawValue)
@@ -125,7 +125,7 @@ public enum ReplyCodec {
   /// Encodes a reply to a user or funds command.
   private static func encodeUsers(_ reply: Reply, into writer: inout ByteWriter) {
     switch reply {
-    case .person(let user, let account):
+    case .user(let user, let account):
       writer.u8(Tag.user.rawValue)
       writer.u64(user.value)
       writer.u64(account.value)
@@ -219,7 +219,7 @@ public enum ReplyCodec {
     case .symbol: return .symbol(SymbolID(try r.u32()))
     case .funds: return .funds(free: try r.i64(), repeated: try r.bool())
     case .done: return .done
-    case .user: return .person(UserID(try r.u64()), AccountID(try r.u64()))
+    case .user: return .user(UserID(try r.u64()), AccountID(try r.u64()))
     case .wait: return .wait(until: try r.i64())
     case .proposed: return .proposed(try r.u64())
     case .withdrawal: return .withdrawal(try r.withdrawalResult())

@@ -144,10 +144,10 @@ public enum Event: Hashable, Sendable {
   case restored(Restore)
   /// A change to users or sessions. It is excluded from the stored event sequence, because the
   /// audit log records changes to users.
-  indirect case people(UserEvent)
+  indirect case users(UserEvent)
   /// A change to networks, deposits or wallet holdings. It is excluded from the stored event
   /// sequence, in which balance, funds and withdrawal events cover the effects that customers see.
-  indirect case money(FundsEvent)
+  indirect case funds(FundsEvent)
 }
 
 /// A change to networks, deposits or wallet holdings.
@@ -163,7 +163,7 @@ public enum FundsEvent: Hashable, Sendable {
 
 /// A change to users, sessions, policy or the audit log.
 public enum UserEvent: Hashable, Sendable {
-  case personChanged(User)
+  case userChanged(User)
   /// A session was opened, or its last-used time was updated.
   case sessionChanged(Session)
   case sessionEnded(KeyID)

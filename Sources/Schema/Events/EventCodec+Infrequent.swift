@@ -8,7 +8,7 @@ import Wire
 extension EventCodec {
   static func encode(rare event: Event, _ stamp: Int64, into w: inout ByteWriter) {
     switch event {
-    case .levelChanged, .orderAccepted, .orderClosed, .trade, .balanceChanged, .people, .money:
+    case .levelChanged, .orderAccepted, .orderClosed, .trade, .balanceChanged, .users, .funds:
       return
     case .orderTriggered(let order):
       w.u8(Kind.triggered.rawValue)

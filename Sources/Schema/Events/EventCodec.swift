@@ -45,7 +45,7 @@ public enum EventCodec {
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.
   public static func encode(_ event: Event, at stamp: Int64, into bytes: inout PackedBytes) {
     switch event {
-    case .levelChanged, .people, .money: return
+    case .levelChanged, .users, .funds: return
     case .orderAccepted(let order): encode(accepted: order, at: stamp, into: &bytes)
     case .orderClosed(let order, let cancelID):
       encode(closed: order, cancelID, at: stamp, into: &bytes)

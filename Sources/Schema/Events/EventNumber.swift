@@ -105,7 +105,7 @@ extension Event {
   /// How many consecutive event numbers this event occupies in the stored sequence.
   public var numbers: UInt32 {
     switch self {
-    case .levelChanged, .people, .money: 0
+    case .levelChanged, .users, .funds: 0
     case .trade, .matchPrevented: 2
     default: 1
     }
@@ -132,8 +132,8 @@ extension Event {
     case .accountChanged(let account): body(account.id)
     case .keyChanged(let key): body(key.account)
     case .commissionChanged(let terms): body(terms.account)
-    case .levelChanged, .discountChanged, .settingsChanged, .assetAdded, .symbolChanged, .people,
-      .money, .feeScheduleChanged, .customerChanged, .restored:
+    case .levelChanged, .discountChanged, .settingsChanged, .assetAdded, .symbolChanged, .users,
+      .funds, .feeScheduleChanged, .customerChanged, .restored:
       break
     }
   }

@@ -41,7 +41,7 @@ package struct WithdrawalRules {
   package func check(amount: Int64, at time: Int64) throws(Rejection) -> Network {
     guard let network, network.takesWithdrawals, dailyLimit > 0 else { throw .networkClosed }
     guard isMainAccount else { throw .notMainAccount }
-    guard let owner, owner.state == .active else { throw .personStateRefused }
+    guard let owner, owner.state == .active else { throw .userStateRefused }
     guard owner.needsCode(at: time) else { throw .factorMissing }
     guard owner.heldUntil <= time else { throw .withdrawalsHeld }
     guard let payeeUsableFrom else { throw .payeeUnknown }

@@ -79,8 +79,8 @@ package struct CommandFields {
   private mutating func add(_ command: Command) {
     switch command.parts.body {
     case .admin(let command): command.describe(in: &self)
-    case .people(let command): add(command)
-    case .money(let command): add(command)
+    case .users(let command): add(command)
+    case .funds(let command): add(command)
     case .proven(let proven): add(proven.command)
     case .order:
       if case .cancelOrder(let cancel) = command, let id = cancel.orderID { add("order", id.value) }
@@ -204,14 +204,14 @@ package struct CommandFields {
 
   private mutating func add(_ command: UserCommand) {
     switch command {
-    case .addPerson(let user): add(user)
+    case .addUser(let user): add(user)
     case .addService(let service):
       add(service.user)
       let ranges = service.addresses.map(\.description).joined(separator: ",")
       add("addresses", ranges.isEmpty ? "any" : ranges)
     case .identity(.signUp(let user, _)): add(user)
-    case .setPerson(let set): add(set)
-    case .erasePerson(let id): add("person", id.value)
+    case .setUser(let set): add(set)
+    case .eraseUser(let id): add("person", id.value)
     case .recover(let recover):
       add("person", recover.user.value)
       add("firstAddress", recover.isFirstName)
@@ -353,9 +353,9 @@ extension Command {
   package var withdrawalID: String? {
     switch self {
     case .moveWithdrawal(let move): move.id
-    case .money(.claim(let id)), .money(.release(let id, _)): id
-    case .money(.custody(.reportPayment(let payment))): payment.id
-    case .money(.custody(.screen(let item, _, _))) where item.kind == .withdrawal: item.id
+    case .funds(.claim(let id)), .funds(.release(let id, _)): id
+    case .funds(.custody(.reportPayment(let payment))): payment.id
+    case .funds(.custody(.screen(let item, _, _))) where item.kind == .withdrawal: item.id
     default: nil
     }
   }
@@ -363,15 +363,15 @@ extension Command {
   /// The id of the pending deposit that the command reviews.
   package var depositID: String? {
     switch self {
-    case .money(.custody(.reviewDeposit(let review))): review.id
-    case .money(.custody(.screen(let item, _, _))) where item.kind == .deposit: item.id
+    case .funds(.custody(.reviewDeposit(let review))): review.id
+    case .funds(.custody(.screen(let item, _, _))) where item.kind == .deposit: item.id
     default: nil
     }
   }
 
   /// The id of the deposit reversal that the command clears.
   package var reversalID: String? {
-    if case .money(.clearReversal(let id, _)) = self { id } else { nil }
+    if case .funds(.clearReversal(let id, _)) = self { id } else { nil }
   }
 }
 

@@ -25,8 +25,8 @@ extension CurrentValues where Self: ~Copyable {
   /// Returns a command that would restore the values that `command` replaces, or `nil` if it replaces none.
   package func restoring(_ command: Command) throws -> Command? {
     switch command {
-    case .people(let command): return restoring(command).map { .people($0) }
-    case .money(let command): return try restoring(command).map { .money($0) }
+    case .users(let command): return restoring(command).map { .users($0) }
+    case .funds(let command): return try restoring(command).map { .funds($0) }
     case .setFeeSchedule: return .setFeeSchedule(try currentFeeSchedule())
     case .setExchangeLimits: return .setExchangeLimits(try currentSettings().limits)
     case .setFeatures: return .setFeatures(try currentSettings().disabledFeatures)
@@ -72,9 +72,9 @@ extension CurrentValues where Self: ~Copyable {
   private func restoring(_ command: UserCommand) -> UserCommand? {
     switch command {
     case .setPolicy: .setPolicy(currentPolicy())
-    case .setPerson(let set): restoring(set).map { .setPerson($0) }
-    case .bookAttempt, .addPerson, .addService, .setCredentials, .openSession, .useSession,
-      .endSessions, .setProfile, .erasePerson, .note, .decide, .bookMail, .noteMailed, .setNotice,
+    case .setUser(let set): restoring(set).map { .setUser($0) }
+    case .bookAttempt, .addUser, .addService, .setCredentials, .openSession, .useSession,
+      .endSessions, .setProfile, .eraseUser, .note, .decide, .bookMail, .noteMailed, .setNotice,
       .setSecret, .reseal, .identity, .issueLink, .recover:
       nil
     }
@@ -145,15 +145,14 @@ extension CommandFields {
     var new = CommandFields(command, assets: assets, symbols: symbols)
     var old = CommandFields(restoring, assets: assets, symbols: symbols)
     // These terms are listed only while one of them is set.
-    if case (.money(.setNetwork(let after)), .money(.setNetwork(let before))) = (command, restoring)
+    if case (.funds(.setNetwork(let after)), .funds(.setNetwork(let before))) = (command, restoring)
     {
       new.add(custodyTermsOf: after)
       old.add(custodyTermsOf: before)
       new.add("exactStep", after.hasExactStep)
       old.add("exactStep", before.hasExactStep)
     }
-    if case (.people(.setPolicy(let after)), .people(.setPolicy(let before))) = (command, restoring)
-    {
+    if case (.users(.setPolicy(let after)), .users(.setPolicy(let before))) = (command, restoring) {
       new.add(after.identityChecks)
       old.add(before.identityChecks)
     }

@@ -11,7 +11,7 @@ public enum UserCommand: Hashable, Sendable {
   /// Counts a password or code attempt before it is verified. Returns `Reply.wait`.
   case bookAttempt(BookAttempt)
   /// Adds a user. Returns `Reply.user`.
-  case addPerson(AddUser)
+  case addUser(AddUser)
   /// Adds a service and opens its session. Returns `Reply.key`. Needs `Behaviour.strictApprovals`.
   case addService(AddService)
   case setCredentials(SetCredentials)
@@ -20,11 +20,11 @@ public enum UserCommand: Hashable, Sendable {
   /// Updates the last-used time of the session in the header.
   case useSession
   case endSessions(EndSessions)
-  case setPerson(SetUser)
+  case setUser(SetUser)
   /// Replaces a user's encrypted profile.
   case setProfile(UserID, profile: [UInt8])
   /// Erases a user's personal data. The user must be closed and have no balances.
-  case erasePerson(UserID)
+  case eraseUser(UserID)
   case setPolicy(UserPolicy)
   /// Audits an action that changes no other state, such as viewing a profile or exporting a report.
   case note(AuditNote)
@@ -59,8 +59,8 @@ extension UserCommand {
     case .identity: Behaviour.openID
     case .issueLink: Behaviour.revokedLinks
     case .recover: Behaviour.corrections
-    case .setPerson(let set) where set.forfeited != .none: Behaviour.forfeits
-    case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
+    case .setUser(let set) where set.forfeited != .none: Behaviour.forfeits
+    case .bookAttempt, .addUser, .useSession, .endSessions, .setUser, .setProfile, .eraseUser,
       .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       Behaviour.users
     }
@@ -68,9 +68,9 @@ extension UserCommand {
 
   private var grantedRoles: Roles {
     switch self {
-    case .addPerson(let add): add.roles
+    case .addUser(let add): add.roles
     case .addService(let add): add.user.roles
-    case .setPerson(let set): if case .roles(let roles) = set.change { roles } else { [] }
+    case .setUser(let set): if case .roles(let roles) = set.change { roles } else { [] }
     default: []
     }
   }
@@ -79,14 +79,14 @@ extension UserCommand {
 extension UserCommand: BinaryCodable {
   private enum Tag: UInt8 {
     case bookAttempt = 1
-    case addPerson = 2
+    case addUser = 2
     case setCredentials = 3
     case openSession = 4
     case useSession = 5
     case endSessions = 6
-    case setPerson = 7
+    case setUser = 7
     case setProfile = 8
-    case erasePerson = 9
+    case eraseUser = 9
     case setPolicy = 10
     case note = 11
     case decide = 12
@@ -100,7 +100,7 @@ extension UserCommand: BinaryCodable {
     case setConfirmedCredentials = 21
     case identity = 22
     case issueLink = 23
-    /// `setPerson` in layout version 2.
+    /// `setUser` in layout version 2.
     case forfeit = 24
     /// `setPolicy` in layout version 2.
     case setPolicyWithChecks = 25
@@ -110,17 +110,17 @@ extension UserCommand: BinaryCodable {
   func encode(into w: inout ByteWriter) {
     switch self {
     case .bookAttempt(let body): w.tagged(Tag.bookAttempt, body)
-    case .addPerson(let body): w.tagged(Tag.addPerson, body)
+    case .addUser(let body): w.tagged(Tag.addUser, body)
     case .setCredentials(let body):
       w.tagged(body.layoutVersion == 1 ? Tag.setCredentials : .setConfirmedCredentials, body)
     case .openSession(let body): w.tagged(Tag.openSession, body)
     case .useSession: w.tagged(Tag.useSession)
     case .endSessions(let body): w.tagged(Tag.endSessions, body)
-    case .setPerson(let body): w.tagged(body.layoutVersion == 1 ? Tag.setPerson : .forfeit, body)
+    case .setUser(let body): w.tagged(body.layoutVersion == 1 ? Tag.setUser : .forfeit, body)
     case .setProfile(let user, let profile):
       w.tagged(Tag.setProfile, user)
       w.blob16(clamping: profile)
-    case .erasePerson(let user): w.tagged(Tag.erasePerson, user)
+    case .eraseUser(let user): w.tagged(Tag.eraseUser, user)
     case .setPolicy(let policy):
       w.tagged(policy.layoutVersion == 1 ? Tag.setPolicy : .setPolicyWithChecks, policy)
     case .note(let note): w.tagged(Tag.note, note)
@@ -142,15 +142,15 @@ extension UserCommand: BinaryCodable {
   static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
     switch try r.tag("user command") as Tag {
     case .bookAttempt: try .bookAttempt(r.read())
-    case .addPerson: try .addPerson(r.read())
+    case .addUser: try .addUser(r.read())
     case .setCredentials: try .setCredentials(r.read())
     case .openSession: try .openSession(r.read())
     case .useSession: .useSession
     case .endSessions: try .endSessions(r.read())
-    case .setPerson: try .setPerson(r.read())
-    case .forfeit: try .setPerson(.decode(&r, version: 2))
+    case .setUser: try .setUser(r.read())
+    case .forfeit: try .setUser(.decode(&r, version: 2))
     case .setProfile: try .setProfile(r.read(), profile: r.blob16(limit: UserSecrets.profileMax))
-    case .erasePerson: try .erasePerson(r.read())
+    case .eraseUser: try .eraseUser(r.read())
     case .setPolicy: try .setPolicy(r.read())
     case .setPolicyWithChecks: try .setPolicy(.decode(&r, version: 2))
     case .note: try .note(r.read())

@@ -91,7 +91,7 @@ extension Checker {
       }
       if replies[id] != nil { world.mark(.repeatedRequest) }
       if reply == .rejected(.deadlinePassed) { world.mark(.deadlinePassed) }
-      if reply == .rejected(.levelRefused) { world.mark(.behaviourFallRefused) }
+      if reply == .rejected(.behaviourRefused) { world.mark(.behaviourFallRefused) }
       if case .rejected(.orderUnknown) = reply { world.mark(.cancelFilled) }
       let told = ObservedReply(reply: reply, index: index, stamp: stamp)
       if let earlier = replies[id], !earlier.allows(told) {

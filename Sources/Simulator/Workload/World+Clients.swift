@@ -101,7 +101,7 @@ extension World {
         .startAuction(StartAuction(symbol: Venue.symbol, period: period)), of: position, by: .admin)
     }
     if let (command, key) = userCommand(position) {
-      return request(.people(command), of: position, by: key)
+      return request(.users(command), of: position, by: key)
     }
     if let (command, key) = fundsCommand(position) {
       return request(command, of: position, by: key)
@@ -267,7 +267,7 @@ extension World {
       tally.acknowledged += 1
       if case .rejected = reply { tally.rejected += 1 }
       if case .key(let session) = reply, session.isSession { clients[position].session = session }
-      if case .person(let user, _) = reply { clients[position].user = user }
+      if case .user(let user, _) = reply { clients[position].user = user }
       if reply == .rejected(.timestampAhead) {
         aheadOfLog = max(aheadOfLog, operations[number].timeAsked)
         clients[position].time = nil

@@ -18,29 +18,29 @@ extension World {
     guard operations.count % 11 == 10, version >= Behaviour.users else { return nil }
     let account = clients[position].customer.account
     if let session = clients[position].session, clientRandom.chance(50) {
-      let command = Command.money(clientRandom.chance(30) ? payee(account) : payOut(account))
+      let command = Command.funds(clientRandom.chance(30) ? payee(account) : payOut(account))
       let proof = Proof(version: 1, factor: .step(step(position)))
       return (.proven(ProvenCommand(proof: proof, command: command)), session)
     }
     let withdrawal = "w\(clientRandom.below(20))"
     switch clientRandom.below(12) {
-    case 0: return (.money(.setNetwork(drawNetwork())), .admin)
+    case 0: return (.funds(.setNetwork(drawNetwork())), .admin)
     case 1:
       let allowance = Allowance(asset: Venue.assets[0], level: 0, amount: 5_000)
-      return (.money(.setAllowances([allowance])), .admin)
+      return (.funds(.setAllowances([allowance])), .admin)
     case 2:
       var policy = UserPolicy.standard
       policy.newAddressHours = 0
       if version >= Behaviour.identityChecks {
         policy.identityChecks.depositLevel = UInt8(operations.count % 2)
       }
-      return (.people(.setPolicy(policy)), .admin)
+      return (.users(.setPolicy(policy)), .admin)
     case 3:
       let addresses = (0..<3).map { _ in "a\(clientRandom.below(12))" }
-      return (.money(.addAddresses(AddAddresses(network: "BTC", addresses: addresses))), .admin)
-    case 4: return (.money(.takeAddress(account, network: "BTC")), clients[position].customer.key)
-    case 5...7: return (.money(.reportDeposit(deposit())), .admin)
-    case 8: return (.money(.claim(id: withdrawal)), .admin)
+      return (.funds(.addAddresses(AddAddresses(network: "BTC", addresses: addresses))), .admin)
+    case 4: return (.funds(.takeAddress(account, network: "BTC")), clients[position].customer.key)
+    case 5...7: return (.funds(.reportDeposit(deposit())), .admin)
+    case 8: return (.funds(.claim(id: withdrawal)), .admin)
     default:
       let states: [WithdrawalState] = [.approved, .sent, .confirmed, .failed]
       let move = MoveWithdrawal(

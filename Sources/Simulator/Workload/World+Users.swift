@@ -24,7 +24,7 @@ extension World {
     switch clientRandom.below(8) {
     case 0...1:
       return (
-        .addPerson(
+        .addUser(
           AddUser(
             owner: .account(clients[position].customer.account), state: .active, roles: [],
             level: 0,

@@ -115,7 +115,7 @@ struct Replay: ~Copyable {
   /// Applies an entry in memory only, to find the users that it erases. Call it after `finish`.
   mutating func findErasures(_ entry: Entry, erased: inout [UserID]) throws {
     try applyInMemory(entry)
-    for case .people(.personChanged(let user)) in events.events where user.state == .erased {
+    for case .users(.userChanged(let user)) in events.events where user.state == .erased {
       erased.append(user.id)
     }
     events.removeAll()

@@ -402,7 +402,7 @@ private final class NoRows: RowReader {
     guard
       case .audited(let note, then: .copySnapshot(.manifest(snapshot: 5))) = try adminAction(
         "GET", "/admin/v1/snapshots/5/manifest"),
-      case .people(.note(let record)) = note.command
+      case .users(.note(let record)) = note.command
     else {
       Issue.record("no note before the manifest")
       return

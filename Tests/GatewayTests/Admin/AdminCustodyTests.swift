@@ -20,7 +20,7 @@ import Wire
     }
     hot = try #require(field(admin.post("services", #"{"name":"hot","role":"custody"}"#), "token"))
     _ = admin.post("custody/addresses", #"{"network":"BTC","addresses":["a1","a2","a3"]}"#)
-    try admin.venue.administer(.money(.takeAddress(AccountID(1001), network: "BTC")))
+    try admin.venue.administer(.funds(.takeAddress(AccountID(1001), network: "BTC")))
   }
 
   /// Posts the members of a JSON object, written with single quotes.
@@ -93,7 +93,7 @@ import Wire
     #expect(admin.post("withdrawals/request", #"{\#(terms),"id":"w1"}"#).status == 200)
     #expect(admin.post("withdrawals/approve", #"{"id":"w1"}"#).status == 200)
     // Earlier releases let this command reach the log.
-    try admin.venue.administer(.money(.claim(id: "w1")))
+    try admin.venue.administer(.funds(.claim(id: "w1")))
     try admin.venue.upgrade()
     #expect(field(admin.post("withdrawals/claim", #"{"id":"w1"}"#), "repeated") == "true")
     #expect(admin.post("withdrawals/sent", #"{"id":"w1","txId":"aa"}"#).status == 200)
@@ -311,7 +311,7 @@ import Wire
     #expect(field(post("withdrawals/approve", "'id':'w1'"), "code") == "review")
     let verdict = CustodyCommand.screen(
       ScreeningItem(.withdrawal, id: "w1"), passes: false, reason: "why")
-    try admin.venue.administer(.money(.custody(verdict)))
+    try admin.venue.administer(.funds(.custody(verdict)))
     #expect(field(admin.get("withdrawals"), "withdrawals", "0", "reason") == "why")
     #expect(field(post("withdrawals/approve", "'id':'w1'"), "state") == "approved")
     request("w2")

@@ -110,7 +110,7 @@ import Testing
       "custody/addresses", #"{"network":"BTC","addresses":["one","two","one"]}"#, as: hot)
     #expect(field(add, "stock") == "2", "\(add.text)")
     let alice = try #require(admin.venue.model.catalog.directory.account(named: "alice"))
-    try admin.venue.administer(.money(.takeAddress(alice.id, network: "BTC")))
+    try admin.venue.administer(.funds(.takeAddress(alice.id, network: "BTC")))
     #expect(field(admin.get("custody/addresses", as: hot), "stock", "0", "unused") == "1")
     let address = try #require(["one", "two"].first { report(hot, $0, "1").status == 200 })
     #expect(report(hot, "elsewhere", "1", "t2").status == 404)
@@ -216,7 +216,7 @@ import Testing
   @Test func `a reversed deposit is listed until risk or treasury clears it`() throws {
     let hot = try connector("hot-1")
     _ = admin.post("custody/addresses", #"{"network":"BTC","addresses":["one"]}"#, as: hot)
-    try admin.venue.administer(.money(.takeAddress(AccountID(1001), network: "BTC")))
+    try admin.venue.administer(.funds(.takeAddress(AccountID(1001), network: "BTC")))
     let id = try #require(field(report(hot, "one", "2", "0xAB"), "id"))
     let clear = #"{"id":"\#(id)","note":"confirmed again"}"#
     #expect(admin.post("custody/reversals/clear", clear).status == 404)

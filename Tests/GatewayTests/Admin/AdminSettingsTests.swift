@@ -139,7 +139,7 @@ import Testing
       status: NodeStatus(ReplicaStatus(id: NodeID(1), incarnation: 1)),
       time: 0, isFresh: true, caller: .token, authenticator: nil, vault: nil)
     let response = context.response(
-      .reply(.rejected(.levelRefused), index: 1, stamp: 0), { _, _ in }, { _, _ in })
+      .reply(.rejected(.behaviourRefused), index: 1, stamp: 0), { _, _ in }, { _, _ in })
     #expect(response.status == 409 && response.text.contains(text), "\(response.text)")
   }
 
@@ -299,7 +299,7 @@ import Testing
     (Rejection.withdrawalUnknown, 404, "no such withdrawal"),
     (.withdrawalStateRefused, 409, "the withdrawal's current state does not allow this change"),
     (
-      .levelRefused, 409,
+      .behaviourRefused, 409,
       "this request needs a newer behaviour version; run 'exctl settings behaviour'"
     ),
     (.featureRefused, 409, "this feature is disabled"),

@@ -78,8 +78,8 @@ import Wire
       let (seal, key) = PersonalDataCipher.generate(admin.vault)
       let secrets = UserSecrets(verifier: [1], factor: factor, key: key)
       try admin.venue.administer(
-        .people(
-          .addPerson(
+        .users(
+          .addUser(
             AddUser(
               owner: .newAccount, state: .active, roles: [], level: 0,
               name: admin.vault.hash(of: try #require(LoginName(name))), secrets: secrets,

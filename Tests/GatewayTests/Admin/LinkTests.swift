@@ -90,7 +90,7 @@ import Wire
       let (session, id) = (try admin.login("ann"), try customers.user("ann").id)
       customers.venue.afterNextSubmit = {
         for state in [User.State.locked, .active] {
-          _ = $0.apply(.people(.setPerson(SetUser(user: id, change: .state(state)))))
+          _ = $0.apply(.users(.setUser(SetUser(user: id, change: .state(state)))))
         }
       }
       #expect(use(try link(admin.post(path, body, as: session))) == Self.revoked)
@@ -113,7 +113,7 @@ import Wire
     #expect(admin.post("keys", #"{"account":"bob"}"#).status == 200)
     // The credentials lie behind more than one step of the search.
     let note = AuditNote(subject: try customers.user("ann").id, action: "test.note", details: "")
-    for _ in 0..<1_000 * others { try admin.venue.administer(.people(.note(note))) }
+    for _ in 0..<1_000 * others { try admin.venue.administer(.users(.note(note))) }
     #expect(admin.post("policy", #"{"others":\#(others)}"#).status == 200)
     let proposed = try post("keys", #"{"account":"bob"}"#)
     keys.append(try #require(field(proposed, "apiKey")))

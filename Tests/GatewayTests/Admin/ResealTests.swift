@@ -72,7 +72,7 @@ import Testing
       account: try #require(directory.account(named: "alice")).id, permissions: .trade,
       apiKey: "late", sealedSecret: SecretBox(late.secrets, for: "api secrets").seal([1, 2, 3]))
     _ = try reseal(admin)
-    #expect(admin.venue.apply(.people(.addPerson(ben))) == .rejected(.secretOutdated))
+    #expect(admin.venue.apply(.users(.addUser(ben))) == .rejected(.secretOutdated))
     #expect(admin.venue.apply(.createKey(key)) == .rejected(.secretOutdated))
     #expect(try reseal(admin).moved == 0)
     // Values read before re-encryption are submitted encrypted with the new secret.

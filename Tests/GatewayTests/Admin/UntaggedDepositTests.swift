@@ -12,7 +12,7 @@ import Testing
     let admin = try AdminFixture()
     func record(_ action: String, _ details: String) throws {
       let note = AuditNote(subject: .untaggedDeposits, action: action, details: details)
-      try admin.venue.administer(.people(.note(note)))
+      try admin.venue.administer(.users(.note(note)))
     }
     try record(UntaggedDeposit.reportAction, "network=XLM transaction=a1 output=0 status=confirmed")
     for number in 1..<UntaggedDeposit.recordsMax {
@@ -24,7 +24,7 @@ import Testing
     let over = admin.get("deposits/untagged")
     #expect(over.json["total"] == .null && field(over, "truncated") == "true")
     // The displaced report still guards an assignment.
-    try admin.venue.administer(.money(.setNetwork(Network(asset: AssetID(1), name: "XLM"))))
+    try admin.venue.administer(.funds(.setNetwork(Network(asset: AssetID(1), name: "XLM"))))
     let assignment = #"{"account":"alice","asset":"BTC","network":"XLM","txId":"a1","amount":"2"}"#
     #expect(field(admin.post("deposits/assign", assignment), "code") == "mismatch")
   }
@@ -36,7 +36,7 @@ import Testing
     func dismiss(_ ids: Range<Int>) throws {
       for id in ids {
         try venue.administer(
-          .people(
+          .users(
             .note(
               AuditNote(
                 subject: .untaggedDeposits, action: UntaggedDeposit.dismissAction,

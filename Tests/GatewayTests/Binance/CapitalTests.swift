@@ -60,7 +60,7 @@ import Testing
 
   @Test func `the filters of the deposit history combine`() throws {
     try funds.venue.administer(
-      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
+      .funds(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
     #expect(funds.call("GET", "capital/deposit/address", "coin=BTC&amount=1").status == 200)
     for (transaction, confirmations) in [("0xAB", 1), ("5Kd3", 2), ("cd", 2)] as [(String, UInt32)]
     {
@@ -152,7 +152,7 @@ import Testing
     let path = "capital/deposit/address"
     #expect(funds.call("GET", path, "coin=BTC").failure.hasPrefix("400 -4042 "))
     try funds.venue.administer(
-      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first", "1second"]))))
+      .funds(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first", "1second"]))))
     let taken = funds.call("GET", path, "coin=BTC&network=BTC")
     #expect(taken.text == "{\"address\":\"1first\",\"coin\":\"BTC\",\"tag\":\"\",\"url\":\"\"}")
     #expect(funds.call("GET", path, "coin=BTC").text == taken.text)
@@ -162,10 +162,10 @@ import Testing
 
   @Test func `assigns no deposit address to a locked customer`() throws {
     try funds.venue.administer(
-      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
+      .funds(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
     let user = try funds.customers.user("ada@example.com").id
     try funds.venue.administer(
-      .people(.setPerson(SetUser(user: user, change: .state(.locked)))))
+      .users(.setUser(SetUser(user: user, change: .state(.locked)))))
     let response = funds.venue.send(
       "GET", "/sapi/v1/capital/deposit/address", "coin=BTC", key: FundsFixture.tradingKey)
     #expect(response.failure.hasPrefix("400 -4042 A locked or closed account"))

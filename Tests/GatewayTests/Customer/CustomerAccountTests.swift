@@ -54,7 +54,7 @@ import Wire
     let lagging = try customers.venue.frozenCatalog()
     var policy = UserPolicy.standard
     policy.requiresFactor = true
-    try customers.venue.administer(.people(.setPolicy(policy)))
+    try customers.venue.administer(.users(.setPolicy(policy)))
     let body = #"{"password":"\#(CustomerFixture.password)"}"#
     #expect(customers.send("POST", "keys", body, by: browser, catalog: lagging).code == "factor")
   }
@@ -148,7 +148,7 @@ import Wire
     #expect(customers.login("ada@example.com", by: second).code == "wrong")
     let user = try customers.user("ada@example.com")
     try customers.venue.administer(
-      .people(.setPerson(SetUser(user: user.id, change: .state(.locked)))))
+      .users(.setUser(SetUser(user: user.id, change: .state(.locked)))))
     #expect(customers.send("GET", "me", by: first).code == "login")
     #expect(
       customers.login("ada@example.com", "another horse, 8 batteries", by: second).code == "locked")
@@ -246,7 +246,7 @@ import Wire
     _ = try customers.addFactor(browser)
     let user = try customers.user("ada@example.com")
     try customers.venue.administer(
-      .people(.setPerson(SetUser(user: user.id, change: .factorEnds(true)))))
+      .users(.setUser(SetUser(user: user.id, change: .factorEnds(true)))))
     #expect(customers.login("ada@example.com", by: browser).code == "code")
     customers.advance(86_401)
     #expect(customers.login("ada@example.com", by: browser).status == 200)
@@ -270,7 +270,7 @@ import Wire
     let browser = try customers.customer("alice@example.com", .account(alice))
     var policy = UserPolicy.standard
     policy.requiresFactor = true
-    try customers.venue.administer(.people(.setPolicy(policy)))
+    try customers.venue.administer(.users(.setPolicy(policy)))
     let order = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=20000"
     #expect(customers.trade("POST", "/api/v3/order", order, by: browser).status != 200)
     #expect(customers.trade("GET", "/api/v3/openOrders", by: browser).status == 200)
@@ -429,7 +429,7 @@ import Wire
     #expect(signUp("bob@example.com").status == 503)
     var policy = UserPolicy.standard
     policy.signUp = .approval
-    try customers.venue.administer(.people(.setPolicy(policy)))
+    try customers.venue.administer(.users(.setPolicy(policy)))
     #expect(signUp("bob@example.com").text == signUp("ada@example.com").text)
     #expect(try customers.user("bob@example.com").state == .pending)
     #expect(signUp("no address").code == "input")

@@ -106,7 +106,7 @@ import Testing
     let user = try funds.customers.user("ada@example.com")
     let until = funds.venue.time + 3_600_000_000
     try funds.venue.administer(
-      .people(.setPerson(SetUser(user: user.id, change: .heldUntil(until)))))
+      .users(.setUser(SetUser(user: user.id, change: .heldUntil(until)))))
     let end = CivilTime.text(until + 59_999_999).dropLast(3)
     expect(
       "0.5", "held", "Withdrawals are on hold until \(end) UTC, because login details were changed."
@@ -150,7 +150,7 @@ import Testing
     let token = try #require(lagging.asset(named: "USDT")?.id)
     try funds.set { $0.asset = token }
     try funds.venue.administer(
-      .money(.setAllowances([Allowance(asset: token, level: 0, amount: 100_000_000)])))
+      .funds(.setAllowances([Allowance(asset: token, level: 0, amount: 100_000_000)])))
     try funds.venue.administer(
       .deposit(ManualMovement(account: funds.account, asset: token, amount: 100_000_000, id: "t")))
     let body = #"{"payee":\#(payee),"asset":"USDT","amount":"0.5","code":"\#(funds.code())"}"#
@@ -165,7 +165,7 @@ import Testing
     let none = funds.send("GET", "deposits/address", query: "asset=btc")
     #expect(none.status == 409 && none.code == "closed")
     try funds.venue.administer(
-      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first", "1second"]))))
+      .funds(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first", "1second"]))))
     let taken = funds.send("GET", "deposits/address", query: "asset=BTC&network=btc")
     #expect(taken.json["address"]?.text == "1first", "\(taken.text)")
     #expect(taken.json["qr"]?.elements?.isEmpty == false)

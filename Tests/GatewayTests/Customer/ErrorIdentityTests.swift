@@ -121,7 +121,7 @@ import Testing
     let general = Rejection.allCases.filter { ErrorCode.error($0).identity?.key == "error.state" }
     #expect(
       general == [
-        .proposalUnknown, .proposalOutdated, .personKept, .invitationDelayed, .addressUnknown,
+        .proposalUnknown, .proposalOutdated, .userKept, .invitationDelayed, .addressUnknown,
         .depositDiffers, .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden,
         .transactionUnknown, .depositUnknown, .reviewRefused, .depositReported, .walletUnknown,
         .addressNotUnused, .correctionExceeds, .correctionProposed, .leaseHeld,
@@ -156,7 +156,7 @@ import Testing
   @Test(arguments: [
     (Rejection.filterMaxAsset, "key=rejected.assetLimit&field=quantity"),
     (.liquidityBelowLotSize, "key=rejected.liquidity"),
-    (.personStateRefused, "key=rejected.account"),
+    (.userStateRefused, "key=rejected.account"),
     (.deadlinePassed, "key=rejected.expired"),
   ])
   func `a rejected order has its identity in a header, and Binance's body`(

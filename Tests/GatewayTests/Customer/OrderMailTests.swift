@@ -26,7 +26,7 @@ private final class Leader {
       var result = OrderMails.Result.recorded
       switch step {
       case .read(let read): result = try read(venue.model)
-      case .record(let note): try venue.administer(.people(.note(note)))
+      case .record(let note): try venue.administer(.users(.note(note)))
       }
       let batch = mails.receive(result, at: venue.time)
       #expect(batch.count <= OrderMails.mailsPerStep)
@@ -67,7 +67,7 @@ struct OrderMailTests {
       owner: .account(account), state: .active, roles: [], level: 0,
       name: fixture.vault.hash(of: name), secrets: UserSecrets(key: key),
       profile: seal.seal(Profile(login: name.text)))
-    try venue.administer(.people(.addPerson(add)))
+    try venue.administer(.users(.addUser(add)))
     return apiKey
   }
 

@@ -132,9 +132,9 @@ import Wire
     let path = "passkeys/" + (try #require(field(added, "number")))
     var policy = UserPolicy.standard
     policy.requiresFactor = true
-    try customers.venue.administer(.people(.setPolicy(policy)))
+    try customers.venue.administer(.users(.setPolicy(policy)))
     #expect(customers.send("DELETE", path, Self.password, by: ada).code == "forbidden")
-    try customers.venue.administer(.people(.setPolicy(.standard)))
+    try customers.venue.administer(.users(.setPolicy(.standard)))
     #expect(signed("DELETE", path, Self.password).status == 200)
     let me = customers.send("GET", "me", by: ada)
     #expect(field(me, "factor") == "false" && field(me, "codesLeft") == "0")
@@ -150,7 +150,7 @@ import Wire
 
   @Test func `only a known device learns that a lock ended its session`() throws {
     let lock = SetUser(user: try customers.user(Self.name).id, change: .state(.locked))
-    try customers.venue.administer(.people(.setPerson(lock)))
+    try customers.venue.administer(.users(.setUser(lock)))
     #expect(field(customers.send("GET", "me", by: ada), "locked") == "true")
     ada.cookies["castle-device"] = try customers.customer("bob@example.com").cookies[
       "castle-device"]

@@ -37,7 +37,7 @@ struct RecoveryTests {
 
   private func set(_ change: SetUser.Change) throws {
     let user = try customers.user(Self.name).id
-    try venue.administer(.people(.setPerson(SetUser(user: user, change: change))))
+    try venue.administer(.users(.setUser(SetUser(user: user, change: change))))
   }
 
   private var livingKeys: [String] {

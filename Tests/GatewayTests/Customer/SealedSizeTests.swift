@@ -42,7 +42,7 @@ import Testing
     let (add, _) = AddUser.generate(
       try #require(LoginName(Self.longestName("a"))), .newAccount, .invited, [], level: 0,
       language: String(repeating: "x", count: 200), customers.vault)
-    let action = UserSteps(time: customers.venue.time).submit(.people(.addPerson(add)), as: .edge) {
+    let action = UserSteps(time: customers.venue.time).submit(.users(.addUser(add)), as: .edge) {
       _, _ in .respond(Response(body: []))
     }
     #expect(customers.venue.finish(action).json["key"]?.text == "error.tooLong")

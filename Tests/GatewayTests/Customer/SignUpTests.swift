@@ -220,7 +220,7 @@ struct SignUpTests {
     let notice = VenueNotice(
       text: "<b>Closed</b> on Sunday", begins: now + 60_000_000, ends: now + 120_000_000,
       stops: true)
-    try customers.venue.administer(.people(.setNotice(notice)))
+    try customers.venue.administer(.users(.setNotice(notice)))
     let shown = customers.send("GET", "venue", by: TestBrowser()).json["notice"]
     #expect(shown?["text"]?.text == notice.text && shown?["begins"]?.integer == notice.begins)
     customers.advance(120)

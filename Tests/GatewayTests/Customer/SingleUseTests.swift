@@ -112,7 +112,7 @@ struct SingleUseTests {
     if isErased {
       let user = try customers.user(Self.name).id
       #expect(customers.send("DELETE", "me", "{\(Self.password)}", by: browser).status == 200)
-      try customers.venue.administer(.people(.erasePerson(user)))
+      try customers.venue.administer(.users(.eraseUser(user)))
     } else {
       customers.send("POST", "email", #"{"name":"new@example.com",\#(Self.password)}"#, by: browser)
       let body = #"{"token":"\#(try customers.mailed("new@example.com", "email"))"}"#

@@ -112,8 +112,8 @@ final class CustomerFixture {
     let name = try #require(LoginName(name))
     let (seal, key) = PersonalDataCipher.generate(vault)
     try venue.administer(
-      .people(
-        .addPerson(
+      .users(
+        .addUser(
           AddUser(
             owner: owner, state: .invited, roles: [], level: 0, name: vault.hash(of: name),
             secrets: UserSecrets(key: key), profile: seal.seal(Profile(login: name.text))))))
@@ -165,7 +165,7 @@ final class CustomerFixture {
   func open(_ signUp: UserPolicy.SignUp) throws {
     var policy = UserPolicy.standard
     policy.signUp = signUp
-    try venue.administer(.people(.setPolicy(policy)))
+    try venue.administer(.users(.setPolicy(policy)))
   }
 
   /// Returns the token in the last email, which must be addressed to `name`.

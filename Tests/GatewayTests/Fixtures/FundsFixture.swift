@@ -32,9 +32,9 @@ final class FundsFixture {
       .deposit(
         ManualMovement(account: account, asset: bitcoin, amount: 1_000_000_000, id: "by-hand")))
     factor = try customers.addFactor(ada).factor
-    try customers.venue.administer(.money(.setNetwork(network())))
+    try customers.venue.administer(.funds(.setNetwork(network())))
     try customers.venue.administer(
-      .money(.setAllowances([Allowance(asset: bitcoin, level: 0, amount: 200_000_000)])))
+      .funds(.setAllowances([Allowance(asset: bitcoin, level: 0, amount: 200_000_000)])))
   }
 
   func network(_ change: (inout Network) -> Void = { _ in }) -> Network {
@@ -56,7 +56,7 @@ final class FundsFixture {
   }
 
   func set(_ change: (inout Network) -> Void) throws {
-    try venue.administer(.money(.setNetwork(network(change))))
+    try venue.administer(.funds(.setNetwork(network(change))))
   }
 
   /// Returns Ada's next authenticator code.
@@ -130,7 +130,7 @@ final class FundsFixture {
   func report(_ transaction: String, _ amount: Int64, confirmations: UInt32) throws {
     let known = try venue.model.depositAddress(account, network: "BTC")
     try venue.administer(
-      .money(
+      .funds(
         .reportDeposit(
           ReportDeposit(
             network: "BTC", transaction: transaction, output: 0,

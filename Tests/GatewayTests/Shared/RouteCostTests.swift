@@ -28,7 +28,7 @@ private final class GrowingVenue {
     try funds.addAPIKeys()
     try post("symbols/BTCUSDT/filters", "'maxOpenOrders':40000")
     try post("custody/addresses", "'network':'BTC','addresses':['\(FundsFixture.address)']")
-    try venue.administer(.money(.takeAddress(funds.account, network: "BTC")))
+    try venue.administer(.funds(.takeAddress(funds.account, network: "BTC")))
   }
 
   private func update(_ send: () -> Response) throws {
