@@ -8,8 +8,10 @@ import Glibc
 import Support
 
 extension PlainText {
-  /// Decodes UTF-8, or another Unicode encoding with a byte-order mark.
+  /// Decodes UTF-8, or UTF-16 with a byte-order mark.
   public init(file bytes: [UInt8]) throws(Undecodable) {
+    // The library would take these for UTF-32, and can trap on them.
+    guard !bytes.starts(with: [0, 0]), !bytes.starts(with: [0xFF, 0xFE, 0, 0]) else { throw .nul }
     // The library decodes only a regular file that it opens itself, and the original may be a pipe or have changed.
     let copy = cl_memory_file()
     defer { close(copy) }

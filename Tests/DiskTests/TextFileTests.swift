@@ -34,6 +34,7 @@ import Testing
     ("big-endian", big("id = 1")), ("little-endian, not ASCII", little(text)),
     ("truncated", [0xFF, 0xFE, 0x41, 0, 0x42]), ("half a pair", [0xFF, 0xFE, 0, 0xD8, 0x41, 0]),
     ("NUL", Array("a\0b".utf8)), ("NUL in UTF-16", [0xFF, 0xFE] + little("a\0b")),
+    ("short UTF-32", [0, 0, 0xFF, 0xFE]), ("truncated UTF-32", [0xFF, 0xFE, 0, 0, 0x41]),
   ])
   func `any other file is rejected with the remedy`(name: String, file: [UInt8]) {
     let error = #expect(throws: PlainText.Undecodable.self) { try PlainText(file: file) }
