@@ -53,10 +53,10 @@ struct UntaggedDeposit {
     guard let network = model.catalog.network(report.asset, report.network) else { return nil }
     let isConfirmed = report.confirmations >= network.confirmations
     let status = report.isGone ? "gone" : isConfirmed ? "confirmed" : "unconfirmed"
-    let isExact = network.isBank
     let id = id(
       network: report.network,
-      transaction: isExact ? report.transaction : TransactionID.normalised(report.transaction),
+      transaction: network.isBank
+        ? report.transaction : TransactionID.normalised(report.transaction),
       output: report.output)
     let (asset, amount) = texts(report.asset, report.amount, model)
     if let known = latest(records).first(where: { $0.id == id }), known["status"] == status,
@@ -67,7 +67,7 @@ struct UntaggedDeposit {
     // The tag is last, because it may be cut.
     let details =
       "network=\(report.network) transaction=\(report.transaction) output=\(report.output) asset=\(asset) "
-      + "amount=\(amount) status=\(status)\(isExact ? " exactId=true" : "") tag=\(report.tag)"
+      + "amount=\(amount) status=\(status)\(network.isBank ? " exactId=true" : "") tag=\(report.tag)"
     return AuditNote(
       subject: .untaggedDeposits, action: reportAction,
       details: String(details.prefix(AuditNote.detailsMax)))

@@ -35,7 +35,8 @@ extension RestoreChoices {
       formerVoters: (old.configuration?.voters ?? []).map {
         .init(id: $0.id.value, address: withAddresses ? $0.address : "")
       }, foundingID: old.foundingID)
-    // Only a mark with a choice raises an older state. This one belongs to no cluster, so its choice does nothing else.
+    // Only a mark with a choice raises an older state. This one has no other effect, because the second
+    // mark replaces it before the restore ends. A `setBehaviour` entry would count as an entry of the old cluster.
     let raising = RestoreMark(
       lineage: 0, choices: RestoreChoices(isSuccessor: true), formerVoters: [],
       foundingID: old.foundingID)
