@@ -11,6 +11,8 @@ MOVING = {"newestLevel", "serverTime", "updateTime"}
 # Releases up to 0.4 showed the largest 64-bit integer for a disabled maximum.
 CORRECTED = {
     "9223372036854.77580700": "2000000000000.00000000", "92233720368547758.07000000": "10000000000000.00000000"}
+# After a restore, new ids have at least 14 digits.
+JUMPED_ID = 10**13
 # The data of release 0.6 records a long list as an object with these keys.
 DIGEST = {"keys", "count", "sha256"}
 
@@ -61,6 +63,18 @@ def api_differences(release, questions):
         found = found.decode() if isinstance(found, bytes) else found
         name = f"node {node}: {question['path']} {question['parameters']} as {question['as']}"
         wrong += differences(found, question["answer"], name, loose=not release.users)
+    return wrong
+
+
+def restored_differences(release, questions):
+    """Like `api_differences`, for a restored cluster, whose ids jump and which has no proof of liabilities."""
+    wrong = []
+    for question in (one for one in questions if "reserves" not in one["path"]):
+        if question["path"] == "/api/v3/depth":
+            update = release.cluster.call("GET", question["path"], **question["parameters"])["lastUpdateId"]
+            wrong += [f"depth {question['parameters']} has the update id {update}"] if update < JUMPED_ID else []
+            question = {**question, "answer": {**question["answer"], "lastUpdateId": update}}
+        wrong += api_differences(release, [question])
     return wrong
 
 

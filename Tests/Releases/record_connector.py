@@ -96,8 +96,7 @@ def record(target: pathlib.Path) -> None:
     lay(folder)
     for name in ("node1.conf", "eth.blocks"):
         (folder / name).touch()
-    token = (folder / "admin.token").read_text().strip()
-    release = Release(target.name, {"keys": {}, "tokens": {"token": token}}, folder)
+    release = Release(target.name, {"keys": {}}, folder)
     node = StoredEthereum(folder / "eth.blocks")
     with release.cluster as cluster, node.provider:
         configure(cluster, release.nodes)

@@ -47,6 +47,8 @@ ARCHIVE = ("--history-archive", "s3://venue/history")
 # The only node of a second cluster: the one with a random id, or the restored one.
 SECOND_CLUSTER = 7
 TREASURER = "treasury-1"
+# The nodes raise older data to this behaviour version before they serve.
+MINIMUM_VERSION = 23
 
 # The users of each data set by their purpose, as keys of "people" in expected.json.
 Names = collections.namedtuple("Names", "admin auditor with_factor without_factor erased locked")
@@ -75,6 +77,9 @@ def read_expected(source):
             "as": "bidder", "path": "/api/v3/order", "query": large["query"],
             "answer": {**large["answer"], "fills": large["fills"]}}]
         expected["stateHash"], expected["snapshot"] = expected["stateHashes"][-1], {"directory": expected["snapshot"]}
+    for question in expected.get("operator", []):
+        if question["exctl"] == ["settings"]:
+            question["answer"]["level"] = max(question["answer"]["level"], MINIMUM_VERSION)
     repaired = source / "repaired.json"
     for repair in json.loads(repaired.read_text()) if repaired.exists() else []:
         if "report" in repair:
@@ -82,7 +87,9 @@ def read_expected(source):
                 expected["accounting"][repair["report"]][int(number)] = line
             continue
         request_keys = {key: value for key, value in repair.items() if key not in ("why", "answer")}
-        questions = [q for kind in ("answers", "operator", "pages", "admin") for q in expected.get(kind, [])]
+        questions = [
+            q for recorded in (expected, expected.get("recent", {}))
+            for kind in ("answers", "operator", "pages", "admin") for q in recorded.get(kind, [])]
         question, = (q for q in questions if request_keys.items() <= q.items())
         question["answer"] = repair["answer"]
     return expected
@@ -127,7 +134,8 @@ class Release:
         self.servers = contextlib.ExitStack()
         self.cluster = StoredCluster(folder, self.nodes)
         self.cluster.know(expected["keys"])
-        self.tokens, self.browsers = dict(expected.get("tokens", {})), {}
+        self.tokens = {"token": (folder / "admin.token").read_text().strip(), **expected.get("tokens", {})}
+        self.browsers = {}
         self.apps = {
             who: App(user["factor"], self.cluster.clock) for who, user in self.users.items() if "factor" in user}
         for who, step in expected.get("steps", {}).items():
@@ -136,11 +144,15 @@ class Release:
     def has(self, feature):
         return self.name in FEATURES[feature]
 
-    def start(self, *nodes, seconds_later=HOUR, is_closed=False, **settings):
-        """Starts these nodes, or all stored ones. Their clocks show `seconds_later` after the recording on any date."""
+    def prepare(self, seconds_later):
+        """Starts the bucket, and sets the clocks to `seconds_later` after the recording, so that any date works."""
         self.serve_bucket()
         if "ended" in self.expected:
             self.cluster.set_time(self.expected["ended"] // 1000 + seconds_later)
+
+    def start(self, *nodes, seconds_later=HOUR, is_closed=False, **settings):
+        """Starts these nodes, or all stored ones, and waits until they serve."""
+        self.prepare(seconds_later)
         self.cluster.start(*nodes or self.nodes, **settings)
         # A closed exchange does not tell the time.
         self.cluster.wait_ready() if is_closed else self.cluster.wait()
@@ -165,8 +177,12 @@ class Release:
         output = self.write_restored(source, *options)
         shutil.copy(self.folder / "node1.conf", self.folder / "node9.conf")
         self.cluster.join(9)
-        self.start(9, seconds_later=seconds_later, is_closed="--closed" in options, id="9", data_dir="node9")
+        # The node looks for the old voters, and would otherwise use the ports of the recording.
+        self.start(
+            9, seconds_later=seconds_later, is_closed="--closed" in options, members=[9, *self.nodes], id="9",
+            data_dir="node9")
         assert [member["id"] for member in self.cluster.ctl("member", "list")] == [9]
+        assert self.cluster.ctl("status")[0]["level"] == MINIMUM_VERSION
         return output
 
     def send(self, who, method, path, body=None, with_code=False):
@@ -206,9 +222,9 @@ class Release:
         flags = FLAG.UP | FLAG.UV if may_verify and recorded.get("verifies") else FLAG.UP
         return passkey.sign({**options, "allowCredentials": [{"type": "public-key", "id": passkey.id}]}, flags=flags)[0]
 
-    def approve_with_passkey(self, proposal):
+    def approve_with_passkey(self, proposal, uses=1):
         path, auditor, port = f"proposals/{proposal}/approve", self.names.auditor, self.cluster.admin_ports[0]
-        headers = self.signed("console", self.send(auditor, "POST", path, {})[1]["passkey"], port)
+        headers = self.signed("console", self.send(auditor, "POST", path, {})[1]["passkey"], port, uses)
         headers["Authorization"] = f"Bearer {self.tokens[auditor]}"
         status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", b"{}", headers)
         assert status == 200, answer

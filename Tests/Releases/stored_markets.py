@@ -2,11 +2,11 @@
 
 from decimal import Decimal
 
+from castle import until
 from comparison import assert_none, differences, wait_for
 from release import DAY
 
 HALT_SECONDS = 126
-PROTECTED_STOPS = 20
 
 
 def market(cluster, base):
@@ -34,20 +34,22 @@ def wait_for_trading(cluster, base, price, quantity):
     wait_for(outcome, ("TRADING", price, quantity))
 
 
-def wait_for_end_of_halt(cluster):
-    wait_for_trading(cluster, "HALT", 106, 1)
-
-
-def finish_call(cluster, base):
-    """Ends a volatility halt. A jump of the clock is an outage, after which a call runs for another 30 seconds."""
+def finish_call(cluster, base, seconds=HALT_SECONDS):
+    """Moves the clocks to the end of a call. The jump is an outage, which extends the call by 30 seconds."""
     def is_over():
         cluster.clock.move(3)
         # A write puts each step into the log.
         assert "code" not in cluster.call("POST", "/castle/v1/countdownCancelAll", "bidder", countdownTime=0)
         return "auction" not in market(cluster, base)
 
-    cluster.clock.move(HALT_SECONDS)
-    assert any(is_over() for _ in range(12)), f"the call of {base} does not end"
+    cluster.clock.move(seconds)
+    until(90, f"the call of {base} does not end", is_over)
+
+
+def wait_for_end_of_halt(cluster):
+    """Waits in real time, because a single node follows a moved clock so slowly that each step is an outage."""
+    until(90, "the halt does not end", lambda: "auction" not in market(cluster, "HALT"), pause=1)
+    wait_for_trading(cluster, "HALT", 106, 1)
 
 
 def check_protected_halt(release):
@@ -68,34 +70,16 @@ def check_resting_stop(release):
 
 
 def check_halts(release):
-    """No halt begins in the pause after one, and an extended halt is not extended again."""
+    """The halts began below behaviour version 20, and follow the rules for protected markets after the raise."""
     cluster = release.cluster
-    for side in ("SELL", "BUY"):
-        place(cluster, side, "PAUSE", 1, 130)
-    wait_for_trading(cluster, "PAUSE", 130, 1)
-    cluster.clock.move(HALT_SECONDS)
-    wait_for_end_of_halt(cluster)
-    wait_for_trading(cluster, "LONG", 120, 1)
-
-
-def check_raised_version(release):
-    """The stored halts and stops follow the rules for protected markets once the version is raised."""
-    cluster = release.cluster
-    release.use_exctl_as("token")
-    cluster.ctl("settings", "behaviour", str(PROTECTED_STOPS))
     wait_for(lambda: market(cluster, "HALT"), {"status": "TRADING", "auction": {"reason": "VOLATILITY"}})
     # The pause after a halt no longer switches the band off.
     for side in ("SELL", "BUY"):
         place(cluster, side, "PAUSE", 1, 130)
     wait_for(lambda: market(cluster, "PAUSE"), {"auction": {"running": True}})
-    check_changed_markets(release)
-    # The jump is an outage, so the calls run for another 30 seconds. The extended one ends within its second collar.
-    cluster.clock.move(HALT_SECONDS)
-    for _ in range(12):
-        cluster.clock.move(3)
-        # A write puts each step into the log.
-        cluster.ctl("settings", "behaviour", str(PROTECTED_STOPS))
-    wait_for_end_of_halt(cluster)
+    finish_call(cluster, "HALT")
+    wait_for_trading(cluster, "HALT", 106, 1)
+    # The extended halt ends within its second collar.
     wait_for_trading(cluster, "LONG", 120, 1)
 
 
@@ -107,7 +91,7 @@ def check_schedules(release):
     assert_none(differences(indicated, {"price": "101.00000000", "volume": "6.00000000"}, "auction"))
     # The operator's session expires on the way.
     release.use_exctl_as("token")
-    cluster.clock.move(11 * DAY // 2)
+    finish_call(cluster, "CALL", 11 * DAY // 2)
     wait_for_trading(cluster, "CALL", 101, 6)
     wait_for(lambda: market(cluster, "PLANNED"), {"auction": {"running": True}})
     assert market(cluster, "ENDING")["status"] == "TRADING"

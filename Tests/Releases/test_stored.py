@@ -10,10 +10,13 @@ import re
 import pytest
 
 from browser import Browser
-from castle import exchange
+from castle import exchange, until
 from comparison import (
-    api_differences, assert_none, differences, event_differences, prefix_differences, response_differences)
-from release import ARCHIVE, DAY, FEATURES, HOUR, RELEASES, each_release_with
+    JUMPED_ID, assert_none, differences, event_differences, prefix_differences, response_differences,
+    restored_differences)
+from contract import is_ready
+from release import ARCHIVE, DAY, FEATURES, HOUR, MINIMUM_VERSION, RELEASES, each_release_with
+from stored_holds import check_holds
 from stored_markets import wait_for_end_of_halt
 
 # The symbol, price and quantity of buy orders that rest in the stored books.
@@ -27,6 +30,20 @@ def stores(release):
             path.name for path in (release.folder / f"node{node}").iterdir()
             if path.name.startswith("state") or "damaged" in path.name)
         for node in release.nodes}
+
+
+def start_with_an_absent_member(release, seconds_later):
+    """Two nodes raise the behaviour version without an operator, and serve. The third then joins them."""
+    cluster, (*present, absent) = release.cluster, release.nodes
+    release.prepare(seconds_later)
+    cluster.start(*present, members=release.nodes)
+    for node, port in zip(present, cluster.admin_ports, strict=True):
+        until(60, (release.folder / f"node{node}.log").read_text, lambda: is_ready(port))
+        assert exchange(cluster.ports[node][0], "GET", "/api/v3/depth?symbol=BTCUSDT")[0] == 200
+    assert release.admin("token", "GET", "status")["level"] == MINIMUM_VERSION
+    cluster.start(absent, members=release.nodes)
+    cluster.wait()
+    assert [status["level"] for status in cluster.ctl("status")] == [MINIMUM_VERSION] * 3
 
 
 def check_logins(release):
@@ -92,7 +109,7 @@ def test_stored_data_answers_as_its_release_did(release, seconds_later):
     for node in release.nodes:
         cluster.run("log", "verify", f"node{node}")
         cluster.run("snapshot", "verify", f"node{node}")
-    release.start(seconds_later=seconds_later)
+    start_with_an_absent_member(release, seconds_later)
 
     hashes = {entry["index"]: entry["stateHash"] for entry in cluster.ctl("status")[0]["hashes"]}
     recorded = expected["stateHash"]
@@ -123,7 +140,7 @@ def test_stored_data_answers_as_its_release_did(release, seconds_later):
 
 
 @pytest.mark.parametrize("release", RELEASES, indirect=True)
-def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
+def test_a_stored_snapshot_begins_a_cluster_that_trades_and_holds_its_funds(release):
     cluster, expected = release.cluster, release.expected
     snapshot = expected["snapshot"]
     listed = {one["directory"]: one for one in cluster.ctl("snapshot", "status", "node1")}
@@ -131,13 +148,13 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
     release.restore(snapshot["directory"])
     if release.has("auctions"):
         # This snapshot was taken after the responses were recorded, during a volatility halt.
-        assert_none(api_differences(release, expected["answers"]))
+        assert_none(restored_differences(release, expected["answers"]))
         wait_for_end_of_halt(cluster)
 
     def trades():
         return cluster.call("GET", "/api/v3/historicalTrades", symbol="ETHUSDT", fromId=1, limit=1000)
 
-    # The trades before the snapshot are there, and the next one follows them.
+    # The trades before the snapshot are there, and the next one skips the ids that may be lost.
     before = trades()
     recorded = next(
         question["answer"] for question in expected["answers"]
@@ -147,8 +164,8 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
     order = cluster.call(
         "POST", "/api/v3/order", "taker", symbol="ETHUSDT", side="SELL", type="MARKET", quantity="0.1")
     assert order["status"] == "FILLED", order
-    new = trades()[len(before)]["id"]
-    assert new > 10**13 if release.has("successor") else new == before[-1]["id"] + 1
+    assert trades()[len(before)]["id"] > JUMPED_ID
+    check_holds(release)
 
 
 @each_release_with("reports")
@@ -171,12 +188,13 @@ def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
         assert found == lines
 
 
-@pytest.mark.parametrize("release", [name for name in RELEASES if name not in FEATURES["successor"]], indirect=True)
-def test_a_stored_snapshot_that_is_restored_closed_has_the_protections_of_today(release):
+@pytest.mark.parametrize("release", RELEASES, indirect=True)
+def test_a_stored_snapshot_that_is_restored_closed_keeps_customers_out(release):
     cluster = release.cluster
-    assert "is raised from" in release.restore(release.expected["snapshot"]["directory"], "--closed")
+    release.restore(release.expected["snapshot"]["directory"], "--closed")
     assert {"access", "manual", "open"} <= {one["step"] for one in cluster.ctl("restore", "status")["steps"]}
-    assert cluster.ctl("verify")["index"] > release.expected["snapshot"]["index"]
+    assert cluster.call("GET", "/api/v3/account", "taker").get("code") == -1001
+    assert cluster.ctl("verify")["index"] > cluster.ctl("restore", "status")["lastIndex"]
 
 
 @pytest.mark.parametrize("point", ["stateHash", "beforeErasure"])
@@ -186,10 +204,10 @@ def test_a_stored_backup_restores_to_the_recorded_state(release, point):
     assert_none(differences(cluster.ctl("snapshot", "verify", "backups"), expected["backup"], "backup"))
     assert expected[point]["value"] in release.restore("backups", "--to-index", str(expected[point]["index"]))
     if point == "stateHash":
-        # A restored exchange has a new id, so it does not serve the old proof of liabilities.
-        assert_none(api_differences(release, [one for one in expected["answers"] if "reserves" not in one["path"]]))
+        assert_none(restored_differences(release, expected["answers"]))
         if release.has("auctions"):
             wait_for_end_of_halt(cluster)
+    check_holds(release)
     release.log_in(names.with_factor)
     release.log_in(names.admin)
     release.use_exctl_as(names.admin)

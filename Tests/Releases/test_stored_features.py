@@ -52,10 +52,17 @@ def test_stored_transfers_are_credited_once(release):
     release.start(seconds_later=1)
     before = release.free("secure", "CHF")
     release.approve_with_passkey(release.expected["proposal"])
-    # It was booked as 2027/tx-0001.
-    assert release.admin(TREASURER, "POST", "deposits/bank", {
-        "asset": "CHF", "network": "SEPA", "amount": "5000.55", "txId": "2027 TX 0001",
-        "reference": release.users["secure"]["reference"]}, with_code=True)["repeated"] is True
+
+    def book(transaction):
+        return release.admin(TREASURER, "POST", "deposits/bank", {
+            "asset": "CHF", "network": "SEPA", "amount": "5000.55", "txId": transaction,
+            "reference": release.users["secure"]["reference"]}, with_code=True)
+
+    # Behaviour version 18 stored the id 2027/tx-0001 in a shortened form, so the full one is held as similar.
+    assert book("2027TX0001")["repeated"] is True
+    release.approve_with_passkey(book("2027/tx-0001")["proposal"], uses=2)
+    held = release.admin(TREASURER, "GET", "deposits?review=held")["deposits"]
+    assert [one["state"] for one in held if one["txId"] == "2027/tx-0001"] == ["pending"]
     assert release.free("secure", "CHF") == before + Decimal("77.07")
 
     release.set_level("waiting", 2)
@@ -193,3 +200,4 @@ def test_a_cluster_with_a_random_id_keeps_it_and_restores(release):
     restored = release.restore("fresh-backups", "--to-index", str(fresh["stateHash"]["index"]))
     assert fresh["stateHash"]["value"] in restored
     check_answers()
+    assert cluster.ctl("restore", "status")["restored"] is True

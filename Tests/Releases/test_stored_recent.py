@@ -9,8 +9,7 @@ from browser import PASSWORD, Browser
 from castle import exchange
 from comparison import assert_none, differences, response_differences
 from release import TREASURER, each_release_with
-from stored_markets import (
-    check_changed_markets, check_halts, check_protected_halt, check_raised_version, check_schedules)
+from stored_markets import check_changed_markets, check_halts, check_protected_halt, check_schedules
 
 DUPLICATE_ORDER = -2010
 
@@ -96,11 +95,4 @@ def test_short_lived_state_continues_at_the_time_of_the_stop(release):
             ("auctions", check_schedules)):
         if release.has(feature):
             check(release)
-    assert release.cluster.ctl("verify", "--history")["equal"] is True
-
-
-@each_release_with("auctions")
-def test_stored_calls_and_stops_continue_at_the_version_that_protects_stops(release):
-    release.start(seconds_later=1)
-    check_raised_version(release)
     assert release.cluster.ctl("verify", "--history")["equal"] is True

@@ -7,8 +7,9 @@ from decimal import Decimal
 
 import pytest
 
-from comparison import api_differences, assert_none, differences, prefix_differences, wait_for
+from comparison import api_differences, assert_none, differences, prefix_differences, restored_differences, wait_for
 from release import SECOND_CLUSTER, each_release_with
+from stored_holds import check_holds
 
 
 @each_release_with("replay points")
@@ -20,8 +21,8 @@ def test_a_stored_backup_replays_to_every_recorded_hash(release):
     for source, point in points:
         assert point["value"] in release.write_restored(source, "--to-index", str(point["index"])), point["name"]
     assert last["value"] in release.restore("backups", "--to-index", str(last["index"]))
-    # The ids of depth updates jump after a restore.
-    assert_none(api_differences(release, [one for one in expected["answers"] if one["path"] != "/api/v3/depth"]))
+    assert_none(restored_differences(release, expected["answers"]))
+    check_holds(release)
 
 
 @pytest.mark.parametrize("base", ["STOPS", "CALL"])
@@ -41,7 +42,7 @@ def test_work_that_spans_log_entries_finishes_with_the_recorded_balances(release
 def test_a_restored_cluster_keeps_its_ids_and_its_holds(release):
     cluster, recorded = release.cluster, release.expected["restored"]
     cluster.join(SECOND_CLUSTER)
-    release.start(SECOND_CLUSTER)
+    release.start(SECOND_CLUSTER, members=[SECOND_CLUSTER, *release.nodes])
     facts = dict(recorded["facts"])
     assert_none(api_differences(release, facts.pop("answers")))
     found = {
