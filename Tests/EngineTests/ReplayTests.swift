@@ -2,8 +2,8 @@
 // rows after a kill at every index.
 //
 // Scenarios/replay.log is one log of release 0.2, up to behaviour version 6. Scenarios/versions.log has short logs that
-// exercise each rule before and after its version (ReplayCase). Existing lines never change: if one fails, then clusters
-// can no longer replay their logs.
+// exercise each rule before and after its version (ReplayCase). Existing lines never change: if one fails,
+// clusters can no longer replay their logs.
 
 import Engine
 import Foundation
