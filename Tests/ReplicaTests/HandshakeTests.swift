@@ -15,10 +15,10 @@ import Wire
   static func coordinator(
     _ id: UInt64 = 1, voters: [UInt64] = [1, 2, 3], restored: RestoredReplica = RestoredReplica(),
     rows: MemoryStore = MemoryStore(), mayBootstrap: Bool = true,
-    genesis: [Request] = Venue.bareGenesis
+    genesis: [Request] = Venue.bareGenesis, minimum: UInt32 = Behaviour.minimum
   ) throws -> Coordinator {
     var settings = ReplicaSettings()
-    settings.mayBootstrap = mayBootstrap
+    (settings.mayBootstrap, settings.minimumBehaviour) = (mayBootstrap, minimum)
     return try Coordinator(
       identity: Member(id: NodeID(id), incarnation: id * 10), voters: voters.map { NodeID($0) },
       genesis: genesis, genesisHash: Venue.genesisHash,

@@ -76,8 +76,12 @@ import Testing
     #expect(HandshakeTests.faults(node) == "")
   }
 
-  @Test func `a key that needs a newer behaviour version is rejected with the reason`() throws {
-    var node = try HandshakeTests.coordinator()
+  /// A node that has applied nothing is at the first version, although its cluster is not.
+  @Test(arguments: [Behaviour.publicKeys - 1, Behaviour.publicKeys])
+  func `a write is told to raise the behaviour version only if it needs one above the minimum`(
+    minimum: UInt32
+  ) throws {
+    var node = try HandshakeTests.coordinator(minimum: minimum)
     var effects = Effects()
     let early = Self.submission(
       1, 7,
@@ -89,7 +93,8 @@ import Testing
     let needed = Behaviour.publicKeys
     let reason =
       "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'"
-    #expect(effects.completions.map(\.outcome) == [.refused(reason)])
+    #expect(
+      effects.completions.map(\.outcome) == [needed > minimum ? .refused(reason) : .overloaded])
   }
 
   @Test func `an undecodable genesis is rejected before it is logged`() {

@@ -58,7 +58,7 @@ extension Coordinator {
     // If the deadline is older than the outcome retention, an earlier copy may have been executed.
     // Reporting the request as expired would wrongly imply that it was not.
     guard isPending || machine.remembers(deadline: header.deadline) else { return .unknown }
-    guard submission.behaviour <= machine.behaviourVersion || isBelowMinimum else {
+    guard submission.behaviour <= max(machine.behaviourVersion, gate.minimum) else {
       let needed = submission.behaviour
       return .refused(
         "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'")
@@ -66,8 +66,10 @@ extension Coordinator {
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.
     let isRepetition = isPending || queue.isInFlight(id) || machine.exchange.isDeferred(id)
+    // A node that has not applied the genesis yet does not know the version.
+    let hasVersion = submission.behaviour <= machine.behaviourVersion && !isBelowMinimum
     // The leader validates forwarded writes too (`take`).
-    guard isPending || (isSound && !isBelowMinimum && submission.isValid) else {
+    guard isPending || (isSound && hasVersion && submission.isValid) else {
       return isRepetition ? .unknown : holdRejection(of: submission, now)
     }
     let write = WriteThrottle.Write(
