@@ -50,6 +50,7 @@ def test_the_version_rises_when_every_voter_has_run_for_a_day(fleet):
         fleet.wait_for("node 3, which runs an earlier release")
         shown = exctl(cluster, "status")[1]
         assert f"a rollback is still possible: behaviour version {NEWEST} waits for node 3" in shown
+        assert "have run for 24 hours" in shown
         code, out, _ = exctl(cluster, "health")
         assert code == DONE
         assert f"warning: nodes 1, 2: behaviour version {NEWEST} has been pending for over a week" in out

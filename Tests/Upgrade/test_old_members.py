@@ -20,7 +20,7 @@ def test_a_cluster_that_skips_the_last_release_is_told_what_to_do(fleet):
     fleet.stop(0)
     fleet.old.remove(0)
     cluster.start(0)
-    remedy = "upgrade all nodes to release 0.6 first, or stop all nodes"
+    remedy = "must pass through 0.6, or stop all nodes first"
     for node in range(3):
         cluster.wait_log(node, remedy)
     assert remedy in refused(cluster, "health")
@@ -30,7 +30,11 @@ def test_a_cluster_that_skips_the_last_release_is_told_what_to_do(fleet):
     fleet.old.clear()
     cluster.serve(1)
     assert fleet.versions() == [MINIMUM] * 2
-    cluster.serve(2)
+    # The member that was down returns with its old release.
+    fleet.old.add(2)
+    cluster.start(2)
+    until(30, "no remedy", lambda: "node 3 supports behaviour versions up to 18" in refused(cluster, "health"))
+    fleet.restart(2)
     assert anna.balances(2) == anna.balances(0)
     cluster.check_hashes()
 

@@ -47,7 +47,9 @@ public struct PendingRaise: Sendable {
       id == status.replica.id || status.connected.contains(id)
     else {
       // The leader removes a read replica that has left and is in the way.
-      if !id.isReader { obstacles.append("node \(id), which is absent (start or remove it)") }
+      if !id.isReader {
+        obstacles.append("node \(id), which is absent (if it is down, start or remove it)")
+      }
       return
     }
     guard report.newestBehaviour >= version else {
@@ -63,9 +65,11 @@ public struct PendingRaise: Sendable {
     guard let longest = waits.max(by: { $0.seconds < $1.seconds }), longest.seconds > 0 else {
       return
     }
+    let minutes = (longest.seconds + 59) / 60
+    let time = minutes <= 60 ? "\(minutes) min" : "\((minutes + 59) / 60) h"
     obstacles.append(
       "a \(tool) that runs an earlier release (upgrade \(tool.program); the log of node \(longest.node) has its"
-        + " address; if it is gone, the wait ends within \((longest.seconds + 3599) / 3600) h)")
+        + " address; if it is upgraded or gone, the wait ends within \(time))")
   }
 
   /// The warning for `exctl health`, once the raise has been pending for a week.

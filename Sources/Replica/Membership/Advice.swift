@@ -8,7 +8,7 @@ import Raft
 package enum Advice {
   /// Explains how a cluster of a release before the previous one is upgraded.
   package static let howToUpgrade =
-    "upgrade all nodes to release 0.6 first, or stop all nodes and start them with this release"
+    "upgrade the old node; a cluster of an earlier release must pass through 0.6, or stop all nodes first"
 
   /// Explains how a non-member can join the cluster. Node ids and data directories cannot be
   /// reused.

@@ -74,7 +74,11 @@ struct HealthCommand: ParsableCommand {
   private static func reasons(_ poll: StatusPoll) -> String {
     let reasons = poll.results.compactMap { node -> String? in
       switch node.result {
-      case .success(let status) where status["ready"] == .bool(true): nil
+      // A ready node can know why another one is not.
+      case .success(let status) where status["ready"] == .bool(true):
+        status["reason"]?.text.flatMap {
+          $0.isEmpty ? nil : "node \(status.cell("id")) is ready, but: \($0)"
+        }
       case .success(let status):
         "node \(status.cell("id")): \(status["reason"]?.text ?? "not ready")"
       case .failure(let failure): failure.description

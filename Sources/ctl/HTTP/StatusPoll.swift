@@ -166,13 +166,17 @@ struct StatusPoll {
     guard let raise = views.first(where: { $0 != .null }) else { return nil }
     let name = "behaviour version \(raise.cell("level"))"
     let obstacles = (raise["waitsFor"]?.elements ?? []).compactMap(\.text)
-    guard obstacles.isEmpty else {
-      return "a rollback is still possible: \(name) waits for "
-        + obstacles.joined(separator: ", and for ")
-    }
     let minutes = (min(raise["secondsLeft"]?.integer ?? 0, Int64(UInt32.max)) + 59) / 60
-    return
-      "the rollback ends in \(minutes / 60) h \(minutes % 60) min, when the cluster raises itself to \(name)"
+    let time = "\(minutes / 60) h \(minutes % 60) min"
+    guard !obstacles.isEmpty else {
+      return "the rollback ends in \(time), when the cluster raises itself to \(name)"
+    }
+    let end =
+      minutes == 0
+      ? "the upgraded voters have run for 24 hours, so the rollback can end at once after that"
+      : "the rollback ends in \(time) at the earliest"
+    return "a rollback is still possible: \(name) waits for "
+      + obstacles.joined(separator: ", and for ") + "; " + end
   }
 
   /// The head of the audit log, for verifying an export.

@@ -53,7 +53,7 @@ import Testing
   @Test(arguments: [-5_000_000, 5_000_000] as [Int64])
   func `an absent member delays the raise, unless it is a read replica`(shift: Int64) {
     for id in [NodeID(2), NodeID(4)] {
-      let absent = ["node \(id), which is absent (start or remove it)"]
+      let absent = ["node \(id), which is absent (if it is down, start or remove it)"]
       #expect(Self.raise { $0.statusReport[id]?.time += shift }?.obstacles == absent)
       #expect(Self.raise { $0.statusReport[id] = nil }?.obstacles == absent)
       #expect(Self.raise { $0.connected.remove(id) }?.obstacles == absent)

@@ -268,7 +268,7 @@ final class DialledPeer: ChannelInboundHandler {
       guard let tls = peers.tls else { return try call(payload, [], context) }
       guard PeerHandshake.offersTLS(payload) else {
         throw PeerError(
-          "it does not offer TLS: give it the cluster secret, or if it is too old, \(Advice.howToUpgrade)"
+          "it does not offer TLS: give it the cluster secret, or \(Advice.howToUpgrade)"
         )
       }
       try secure(payload, tls, context)
