@@ -20,7 +20,7 @@ public struct PendingRaise: Sendable {
   public let waited: UInt32
   /// The time until every upgraded voter has run the new release for `rollbackPeriod`.
   private(set) var secondsLeft: UInt32 = 0
-  /// What else the raise waits for. Each phrase ends with its remedy.
+  /// The nodes and tools that delay the raise, each described with its remedy.
   private(set) var obstacles: [String] = []
 
   public var isDue: Bool { secondsLeft == 0 && obstacles.isEmpty }
