@@ -187,7 +187,10 @@ struct BackupScheduler {
     let saved = isDue && !turns.isPaused ? try save(of: owner, poll) : nil
     let retention = BackupRetention(
       destination: destination, exchange: exchange, seconds: retentionSeconds)
-    cleanUp("remove expired backups") { try retention.removeExpired(now: time(nil)) }
+    // A fast clock on one machine must not expire the backups.
+    let clocks = poll.statuses.compactMap { $0["clusterTime"]?.integer }.map { Int($0 / 1_000_000) }
+    let now = clocks.reduce(time(nil), min)
+    cleanUp("remove expired backups") { try retention.removeExpired(now: now) }
     // `follow` reports a destination that cannot be read.
     try? survey(of: owner)
     // A copy by another run can take hours, and each scan lists the whole log.
