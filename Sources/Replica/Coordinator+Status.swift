@@ -58,6 +58,7 @@ extension Coordinator {
     status.clock.time = clusterTime(now)
     status.clock.offset = clock.offset
     status.clock.ahead = clock.lead
+    status.clock.isGuessed = clock.isGuessed
     status.load = presentLoad
     let known = consensus.configuration?.members.map(\.id) ?? admission.voters
     status.peers = known.filter { $0 != identity.id }.map { peer in
@@ -131,6 +132,11 @@ extension Coordinator {
     } else if lacksSpace {
       faults.append("low disk space on the leader: new orders are rejected until space is freed")
     }
+    if clock.isDisputed, !clock.isGuessed {
+      faults.append(
+        "no majority of the voters' clocks agrees, so cluster time continues from the last agreed"
+          + " time: fix NTP before you restart a node")
+    }
     if storeStalls { faults.append("the state store has stalled: check its disk") }
     if let halt = reason(.haltedApply) { faults.append(halt) }
     if diskHangs(now) {
@@ -155,12 +161,7 @@ extension Coordinator {
       }
       faults.append("this node has no configuration yet: waiting to hear from nodes \(missing)")
     }
-    if clock.isBehind {
-      faults.append(
-        "cluster time on this node is behind the wall clocks, possibly after a suspend:"
-          + " another node will take over as leader"
-      )
-    } else if clock.isOff {
+    if clock.isOff {
       // Round to whole seconds, because every change of the text is logged.
       let seconds = (clock.offset ?? 0) / 1_000_000
       faults.append("the wall clock is off by \(seconds) s from the majority: fix NTP")

@@ -59,6 +59,8 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case servesStale
   /// Keeps leadership although another voter would be much faster.
   case keepsSlowLeader
+  /// Takes the time from the local wall clock until a majority of the clocks agrees.
+  case trustsOwnClock
 }
 
 extension Coordinator {
@@ -69,6 +71,7 @@ extension Coordinator {
     retention.injector = injector
     gate.injector = injector
     throttle.injector = injector
+    clock.injector = injector
     // This bug causes divergence only if some replicas have it and others do not.
     let isSpared = injector.bug == .raisesLate && forwarding.boot & 1 == 0
     machine.injector = isSpared ? BugInjector() : injector

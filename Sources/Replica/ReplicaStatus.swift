@@ -100,6 +100,31 @@ public struct ReplicaStatus: Sendable {
     /// How far cluster time is ahead of the wall clocks because of the newest entry timestamp, or
     /// 0. Cluster time runs slow until the clocks catch up.
     public var ahead: Int64 = 0
+    /// Whether `time` is only the lowest of the clocks, which have disagreed since the node started.
+    public var isGuessed = false
+
+    public init() {}
+
+    /// Why clients with a correct clock may be rejected, with the remedy.
+    public var fault: String? {
+      if isGuessed {
+        return
+          "no majority of the voters' clocks has agreed since this node started, so it uses the"
+          + " lowest clock: fix NTP, or start the missing nodes"
+      }
+      guard ahead > 0 else { return nil }
+      return "the exchange's time is \(Self.text(ahead)) ahead of the nodes' clocks, and clients"
+        + " that use their own clocks get error -1021: check the nodes' clocks; if they are right,"
+        + " wait \(Self.text(ahead * LogTime.leaderLoss)) or see \"Clock errors\" in the manual"
+    }
+
+    /// Rounds a duration to a readable unit.
+    private static func text(_ duration: Int64) -> String {
+      let units: [(seconds: Int64, name: String)] = [(86_400, "days"), (3_600, "h"), (60, "min")]
+      let seconds = (duration + 500_000) / 1_000_000
+      let unit = units.first { seconds >= 5 * $0.seconds } ?? (1, "s")
+      return "\((seconds + unit.seconds / 2) / unit.seconds) \(unit.name)"
+    }
   }
 
   /// Queue lengths and activity counters.

@@ -68,6 +68,7 @@ package struct InjectableBug: Sendable {
     "replica:shedsRetries": [.wrongState, .lostStore],
     "replica:forwardsOvertake": [.reordering, .loss],
     "replica:takesOldDisks": [.oldDisk],
+    "replica:trustsOwnClock": [.clockAtStart],
     "replica:admitsUnpaced": [.overload],
     "replica:sharesCancelReserve": [.overload],
   ]

@@ -21,7 +21,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
   case partition, oneWay, bridge, isolateLeader, isolateClients, clog, loss, duplication, reordering
   case slowLink
   // Clocks
-  case clockJump, clockDrift, allClocks
+  case clockJump, clockDrift, allClocks, clockAtStart
   // Disks
   case slowDisk, hangingDisk, fullDisk, syncError, writeError, bitRot, misdirectedWrite
   case lostDisk, oldDisk, lostStore, wrongState

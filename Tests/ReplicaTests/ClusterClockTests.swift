@@ -7,6 +7,7 @@ import Testing
 
 @Suite struct ClusterClockTests {
   static let wall: Int64 = 1_800_000_000_000_000
+  static let hour: Int64 = 3_600_000_000
 
   /// Returns a three-voter clock whose peers' wall clocks differ by `offsets`, after sampling every
   /// 50 ms for `seconds`.
@@ -51,7 +52,7 @@ import Testing
     #expect(clock.isOff)
   }
 
-  @Test func `a leader's time is never stepped, only slewed by a tenth`() {
+  @Test func `a leader slews a small error by a tenth`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     let before = clock.time(now)
     Self.run(&clock, &now, [400_000, 400_000], leading: true, seconds: 1)
@@ -76,21 +77,70 @@ import Testing
     }
   }
 
-  /// Models suspending all machines together (a laptop or a migrated host). The next leader has the
-  /// correct time.
-  @Test
-  func `a leader far behind all wall clocks reports a clock fault until it becomes a follower`() {
+  /// Models suspending all machines together (a laptop or a migrated host).
+  @Test func `a leader far behind a majority steps forward`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
-    now.wall += 3_600_000_000
-    Self.run(&clock, &now, [0, 0], leading: true, seconds: 2)
-    #expect(clock.isOff)
-    Self.run(&clock, &now, [0, 0], leading: false, seconds: 1)
-    #expect(!clock.isOff && clock.time(now) == now.wall)
-    var (alone, later) = Self.clock([0, 0], leading: true)
-    alone.resize(voters: 1)
-    later.wall += 900_000
-    Self.run(&alone, &later, [], leading: true, seconds: 1)
-    #expect(!alone.isOff, "an offset that is soon slewed away is not a fault")
+    now.wall += Self.hour
+    Self.run(&clock, &now, [0, 0], leading: true, seconds: 1)
+    #expect(!clock.isOff && clock.stamp(now) == now.wall)
+  }
+
+  @Test func `a single voter follows a jump of its clock only if it lasts`() {
+    var clock = ClusterClock(voters: 1)
+    var now = Moment(monotonic: 0, wall: Self.wall)
+    for _ in 0..<3 {
+      Self.run(&clock, &now, [], leading: true, seconds: 3)
+      now.wall += Self.hour
+      Self.run(&clock, &now, [], leading: true, seconds: 2)
+      now.wall -= Self.hour
+      #expect(clock.stamp(now) - now.wall < ClusterClock.aheadLimit)
+    }
+    now.wall += Self.hour
+    Self.run(&clock, &now, [], leading: true, seconds: 4)
+    #expect(!clock.isOff && clock.stamp(now) == now.wall)
+  }
+
+  @Test(arguments: [8 * hour, -8 * hour, 200 * 365 * 24 * hour])
+  func `a cold start takes the lower of two clocks, and steps once a majority agrees`(error: Int64)
+  {
+    var clock = ClusterClock(voters: 3)
+    var now = Moment(monotonic: 0, wall: Self.wall + error)
+    clock.advance(now, leading: false)
+    clock.sample(NodeID(2), wall: Self.wall, now)
+    #expect(clock.stamp(now) == min(now.wall, Self.wall), "a vote can precede the next tick")
+    Self.run(&clock, &now, [-error], leading: true, seconds: 2)
+    #expect(clock.isGuessed && clock.stamp(now) == min(now.wall, now.wall - error))
+    Self.run(&clock, &now, [], leading: true, seconds: 5)
+    #expect(clock.stamp(now) == min(now.wall, now.wall - error), "expired samples change nothing")
+    Self.run(&clock, &now, [-error, -error], leading: true, seconds: 1)
+    #expect(!clock.isGuessed && clock.stamp(now) == now.wall - error)
+  }
+
+  @Test func `a node that hears only a minority uses no clock above theirs`() {
+    var clock = ClusterClock(voters: 5)
+    var now = Moment(monotonic: 0, wall: Self.wall + Self.hour)
+    Self.run(&clock, &now, [-Self.hour], leading: false, seconds: 1)
+    #expect(clock.time(now) == now.wall - Self.hour)
+  }
+
+  @Test func `a learner's own clock does not count`() {
+    var clock = ClusterClock(voters: 1)
+    clock.resize(voters: 1, isVoter: false)
+    var now = Moment(monotonic: 0, wall: Self.wall - Self.hour)
+    Self.run(&clock, &now, [Self.hour], leading: false, seconds: 1)
+    #expect(clock.time(now) == now.wall + Self.hour && clock.isOff)
+  }
+
+  @Test(arguments: [
+    (2_000_000, "2 s", "20 s"), (3_600_000_000, "60 min", "10 h"),
+    (30 * 24 * hour, "30 days", "300 days"),
+  ])
+  func `the fault names the lead and the wait`(ahead: Int64, lead: String, wait: String) throws {
+    var status = ReplicaStatus.Clock()
+    #expect(status.fault == nil)
+    status.ahead = ahead
+    let fault = try #require(status.fault)
+    #expect(fault.contains("is \(lead) ahead") && fault.contains("wait \(wait) or"))
   }
 
   @Test func `cluster time follows the monotonic clock while the wall clocks disagree`() {
@@ -98,7 +148,7 @@ import Testing
     let before = clock.time(now)
     now.wall += 7_200_000_000
     Self.run(&clock, &now, [-9_000_000, 12_000_000], leading: true, seconds: 5)
-    #expect(clock.offset == nil)
+    #expect(clock.isDisputed && !clock.isGuessed)
     #expect(clock.time(now) == before + 5_000_000)
     #expect(!clock.isOff)
   }
@@ -115,7 +165,7 @@ import Testing
   @Test(arguments: [true, false])
   func `after the clocks are corrected, time continues slowly from the last timestamp`(isNew: Bool)
   {
-    let hour: Int64 = 3_600_000_000
+    let hour = Self.hour
     var (leader, now) =
       isNew
       ? (ClusterClock(voters: 3), Moment(monotonic: 0, wall: Self.wall))

@@ -172,7 +172,9 @@ final class AdminService: HTTPService {
     var problems = NodeProblems()
     let findings = storeFindings
     (problems.storeFaults, problems.lostArchiveObjects) = (findings.faults, findings.lostObjects)
-    problems.clientFaults = [shared.bans.fault(at: shared.clusterTime)].compactMap { $0 }
+    let clock = shared.status.withLock { $0.clock }
+    problems.clientFaults =
+      [shared.bans.fault(at: shared.clusterTime), clock.fault].compactMap { $0 }
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
       + facts.settings.web.branding.ignoredErrors + peers.nameWarnings

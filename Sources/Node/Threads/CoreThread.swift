@@ -44,7 +44,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var lastFaults: [String] = []
   private var lastLag: String?
   private var lastContacts: Contacts?
-  private var isTimeAhead = false
+  private var lastClock = ReplicaStatus.Clock()
   private var commits = CommitTimer()
   private let steps = StepTimer()
   private var limitsDue: Int64 = 0
@@ -405,16 +405,15 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
-  /// Logs when cluster time gets ahead of the clocks and when they catch up.
-  private func note(timeAhead: Int64) {
-    guard isTimeAhead != (timeAhead > 0) else { return }
-    isTimeAhead = timeAhead > 0
-    if isTimeAhead {
-      shared.log.warning(
-        """
-        the exchange's time is \(timeAhead / 1_000_000) s ahead of the nodes' clocks, which were wrong before or are \
-        now: it runs slightly slower until they catch up, and clients must read the time from /api/v3/time
-        """)
+  /// Logs the start and the end of a fault of cluster time.
+  private func note(_ clock: ReplicaStatus.Clock) {
+    defer { lastClock = clock }
+    guard clock.isGuessed != lastClock.isGuessed || (clock.ahead > 0) != (lastClock.ahead > 0)
+    else { return }
+    if let fault = clock.fault {
+      shared.log.warning("\(fault)")
+    } else if lastClock.isGuessed {
+      shared.log.notice("a majority of the voters' clocks agrees")
     } else {
       shared.log.notice("the nodes' clocks have caught up with the exchange's time")
     }
@@ -431,7 +430,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       }
       lastFaults = status.faults
     }
-    note(timeAhead: status.clock.ahead)
+    note(status.clock)
     let contacts = coordinator.contacts
     if let contacts, contacts != lastContacts {
       lastContacts = contacts

@@ -2,9 +2,12 @@
 // clock of a quorum.
 //
 // Invariants:
-//   * On the leader, wall clocks only slew cluster time, by at most 10 % of the elapsed time, and
-//     only while a majority agrees within `agreementLimit`. Otherwise it follows the monotonic
-//     clock.
+//   * Wall clocks correct cluster time only while a majority agrees within `agreementLimit`.
+//     Otherwise it follows the monotonic clock from the last agreed time.
+//   * Until the first agreement, it is the lowest voter's clock. A lag is corrected in one step,
+//     whereas a timestamp from the future stays in the log.
+//   * A leader slews its time by at most 10 % of the elapsed time, unless it lags by more than
+//     `leaderLimit`.
 //   * Cluster time is never before the newest entry timestamp. If that timestamp is ahead of the
 //     clocks, time continues from it (LogTime).
 //   * Otherwise the leader's time is at most `aheadLimit` past the median, so the time reported to
@@ -21,10 +24,12 @@ public struct ClusterClock: Sendable {
   public static let agreementLimit: Int64 = 500_000
   /// How far an entry timestamp may be ahead of the quorum's median.
   public static let aheadLimit: Int64 = 500_000
-  /// A leader transfers leadership if its wall clock differs from the median by more than this, or
-  /// its cluster time lags the median by more than this. Slewing would take ten times the lag, and
-  /// signed requests would be rejected meanwhile.
+  /// A leader transfers leadership if its wall clock differs from the median by more than this. It
+  /// steps its cluster time forward if that lags by more, as after a suspend, because slewing would
+  /// take ten times the lag and signed requests would be rejected meanwhile.
   public static let leaderLimit: Int64 = 1_000_000
+  /// How long a single voter waits before such a step. No other clock can confirm its own.
+  static let stepDelay: Int64 = 3_000_000
   /// The age at which a peer's clock sample expires.
   static let sampleLife: Int64 = 3_000_000
   /// The length of a sampling window. The least delayed message of the current and previous windows
@@ -34,6 +39,16 @@ public struct ClusterClock: Sendable {
   /// The wall clock is considered to have jumped if it moves by more than this relative to the
   /// monotonic clock between two calls.
   static let jumpLimit: Int64 = 50_000
+
+  /// The source of cluster time.
+  private enum Basis {
+    /// The lowest clock, before a majority of the voters has reported.
+    case minority
+    /// The lowest clock of a majority that disagrees.
+    case lowest
+    /// A time on which a majority has agreed.
+    case agreed
+  }
 
   private struct Samples {
     var peer: NodeID
@@ -52,24 +67,24 @@ public struct ClusterClock: Sendable {
   private var drift: Int64?
   /// The recent clock samples of each peer, sorted by peer id.
   private var samples: [Samples] = []
-  /// Scratch space for `agreedMedian`, which runs on every tick.
+  /// The voters' wall clocks minus the local one, in ascending order.
   private var offsets: [Int64] = []
   private var majority: Int
+  private var isVoter = true
+  private var basis = Basis.minority
   private var anchorTime: Int64?
   private var anchorMonotonic: Int64 = 0
-  /// The local wall clock minus the median, or `nil` while no majority agrees.
-  public private(set) var offset: Int64?
   /// The quorum's median minus the local wall clock, as of the last `advance`.
   private var medianOffset: Int64?
-  /// How far cluster time was behind that median. The lag is large after a machine is suspended,
-  /// because the monotonic clock stops.
-  private var lag: Int64 = 0
+  /// When the leader's time began to lag by more than `leaderLimit`, on the monotonic clock.
+  private var behindSince: Int64?
   private var log = LogTime()
   /// How far the log's time was ahead of the clocks at the last `advance`. It is 0 until the
   /// difference exceeds `leadMax`, and returns to 0 when the difference falls below `leadMin`.
   public private(set) var lead: Int64 = 0
   private static let leadMax: Int64 = 1_000_000
   private static let leadMin: Int64 = 100_000
+  var injector = BugInjector<ReplicaBug>()
 
   /// Creates a clock for a cluster of `voters` nodes, including this one.
   public init(voters: Int) {
@@ -77,18 +92,24 @@ public struct ClusterClock: Sendable {
     majority = voters / 2 + 1
   }
 
-  /// Updates the majority size after a membership change.
-  public mutating func resize(voters: Int) {
+  /// Follows a membership change. The local clock counts only if this node `isVoter`.
+  public mutating func resize(voters: Int, isVoter: Bool) {
     precondition(voters > 0, "a cluster needs at least one voter")
-    majority = voters / 2 + 1
+    (majority, self.isVoter) = (voters / 2 + 1, isVoter)
   }
 
   /// Records the wall clock time carried by a message from `peer`.
   public mutating func sample(_ peer: NodeID, wall: Int64, _ now: Moment) {
     noticeJump(now)
     let (difference, overflow) = wall.subtractingReportingOverflow(now.wall)
-    // Ignore differences of over a century, which could overflow later arithmetic.
-    guard !overflow, difference.magnitude < 1 << 52 else { return }
+    // No system clock can be wrong by five centuries, and later arithmetic could overflow.
+    guard !overflow, difference.magnitude < 1 << 54 else { return }
+    record(difference, of: peer, now)
+    // The vote that this message carries can make this node the leader before the next tick.
+    if basis != .agreed { move(now, leading: false) }
+  }
+
+  private mutating func record(_ difference: Int64, of peer: NodeID, _ now: Moment) {
     let position = samples.firstIndex { $0.peer >= peer } ?? samples.count
     guard position < samples.count, samples[position].peer == peer else {
       samples.insert(
@@ -120,43 +141,52 @@ public struct ClusterClock: Sendable {
     samples.first { $0.peer == peer && now.monotonic - $0.last <= Self.sampleLife }?.offset
   }
 
-  /// Advances the clock to `now`. Call it on every tick. A leader only slews its time, while a
-  /// follower corrects a large error in one step.
+  /// Advances the clock to `now`. Call it on every tick.
   public mutating func advance(_ now: Moment, leading: Bool) {
     noticeJump(now)
     log.advance(now, leading: leading)
-    medianOffset = agreedMedian(now)
-    offset = medianOffset.map { -$0 }
     move(now, leading: leading)
-    lag = medianOffset.map { now.wall + $0 - time(now) } ?? 0
-    // A follower's clock alone, for example just after startup, cannot show that the log's time is
-    // ahead.
-    guard medianOffset != nil || leading else { return }
+    // Only agreed clocks can show that the log's time is ahead.
+    guard basis == .agreed else { return }
     let gap = log.at(now) - clockTime(now)
     lead = gap > (lead > 0 ? Self.leadMin : Self.leadMax) ? gap : 0
   }
 
-  /// Advances the clock-based time and corrects it towards the median.
+  /// Advances the clock-based time and corrects it from the samples.
   private mutating func move(_ now: Moment, leading: Bool) {
-    guard let anchor = anchorTime else {
-      anchorTime = now.wall + (medianOffset ?? 0)
-      anchorMonotonic = now.monotonic
-      return
-    }
-    let elapsed = max(0, now.monotonic - anchorMonotonic)
-    var time = anchor + elapsed
+    collectOffsets(now)
+    medianOffset = agreedMedian
+    var time = clockTime(now)
     if let medianOffset {
-      let median = now.wall + medianOffset
-      let error = median - time
-      let slew = elapsed / 10
-      if !leading && error.magnitude > UInt64(Self.agreementLimit / 5) {
-        time += error
+      time = corrected(time, towards: now.wall + medianOffset, now, slews: leading)
+      basis = .agreed
+    } else if basis != .agreed, let lowest = offsets.first, !injector.has(.trustsOwnClock) {
+      if offsets.count >= majority {
+        (time, basis) = (now.wall + lowest, .lowest)
       } else {
-        time = min(time + min(max(error, -slew), slew), median + Self.aheadLimit)
+        time = min(time, now.wall + lowest)
       }
     }
+    if medianOffset == nil { behindSince = nil }
     anchorTime = time
     anchorMonotonic = max(anchorMonotonic, now.monotonic)
+  }
+
+  /// Returns `time` corrected towards `median`. Unless it `slews`, any large error is corrected in one step.
+  private mutating func corrected(
+    _ time: Int64, towards median: Int64, _ now: Moment, slews: Bool
+  ) -> Int64 {
+    let error = median - time
+    behindSince = slews && error > Self.leaderLimit ? behindSince ?? now.monotonic : nil
+    let steps =
+      if let behindSince {
+        majority > 1 || now.monotonic - behindSince >= Self.stepDelay
+      } else {
+        !slews && error.magnitude > UInt64(Self.agreementLimit / 5)
+      }
+    if steps || basis != .agreed { return median }
+    let slew = max(0, now.monotonic - anchorMonotonic) / 10
+    return min(time + min(max(error, -slew), slew), median + Self.aheadLimit)
   }
 
   /// Records the timestamp of an applied entry.
@@ -178,23 +208,31 @@ public struct ClusterClock: Sendable {
     return max(min(clockTime(now), now.wall + medianOffset + Self.aheadLimit), log.at(now))
   }
 
-  /// Whether cluster time on this node lags the majority by more than `leaderLimit`.
-  public var isBehind: Bool { lag > Self.leaderLimit }
+  /// The local wall clock minus the median, or `nil` while no majority agrees.
+  public var offset: Int64? { medianOffset.map { -$0 } }
 
-  /// Whether this node's cluster time lags the majority, or its wall clock differs from the
-  /// majority's, by more than `leaderLimit`.
-  public var isOff: Bool { isBehind || (offset ?? 0).magnitude > UInt64(Self.leaderLimit) }
+  /// Whether this node's wall clock differs from the majority's by more than `leaderLimit`.
+  public var isOff: Bool { (medianOffset ?? 0).magnitude > UInt64(Self.leaderLimit) }
 
-  /// Returns the lower median of the recent clock offsets, or `nil` unless a majority of the voters
-  /// is within `agreementLimit` of it.
-  private mutating func agreedMedian(_ now: Moment) -> Int64? {
+  /// Whether a majority of the voters reports its clocks, but no majority agrees.
+  public var isDisputed: Bool { medianOffset == nil && offsets.count >= majority }
+
+  /// Whether cluster time is only the lowest of the clocks, which have disagreed since this node started.
+  public var isGuessed: Bool { basis == .lowest }
+
+  private mutating func collectOffsets(_ now: Moment) {
     offsets.clear()
-    offsets.append(0)
+    if isVoter { offsets.append(0) }
     for sample in samples where now.monotonic - sample.last <= Self.sampleLife {
       offsets.append(sample.offset)
     }
-    guard offsets.count >= majority else { return nil }
     offsets.sort()
+  }
+
+  /// The lower median of `offsets`, or `nil` unless a majority of the voters is within
+  /// `agreementLimit` of it.
+  private var agreedMedian: Int64? {
+    guard offsets.count >= majority else { return nil }
     let median = offsets[(offsets.count - 1) / 2]
     let near = offsets.count { ($0 - median).magnitude <= UInt64(Self.agreementLimit) }
     return near >= majority ? median : nil

@@ -16,6 +16,8 @@
 /// Time extrapolated from entry timestamps, in microseconds.
 struct LogTime: Sendable {
   static let reach: Int64 = 900_000
+  /// The leader's `loss`. The clocks need this many times the log's lead to catch up.
+  static let leaderLoss: Int64 = 10
 
   private var stamp: Int64 = 0
   private var time: Int64 = 0
@@ -42,6 +44,6 @@ struct LogTime: Sendable {
     guard stamp > 0 else { return }
     time = at(now)
     monotonic = max(monotonic, now.monotonic)
-    loss = leading ? 10 : 5
+    loss = leading ? Self.leaderLoss : 5
   }
 }

@@ -71,7 +71,7 @@ extension Coordinator {
   /// Updates this node's membership status and the clock quorum from the effective configuration.
   mutating func configurationChanged() {
     guard let configuration = consensus.configuration else { return }
-    clock.resize(voters: configuration.voters.count)
+    clock.resize(voters: configuration.voters.count, isVoter: configuration.isVoter(identity.id))
     admission.follow(configuration, isApplied: machine.marker.configuration != nil)
   }
 

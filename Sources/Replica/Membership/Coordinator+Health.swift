@@ -73,7 +73,7 @@ extension Coordinator {
     if health.isDraining { present.insert(.draining) }
     if hasObsoleteReport { present.insert(.stateReplaced) }
     if isBehind || isStale || isSlow || health.isResting { present.insert(.behind) }
-    if clock.isOff { present.insert(.clockOff) }
+    if clock.isOff || clock.isGuessed { present.insert(.clockOff) }
     if health.watchesTime { present.insert(.watchesTime) }
     return present
   }
@@ -84,10 +84,10 @@ extension Coordinator {
     consensus.commit.value - machine.marker.applied.index.value > Self.behindMax
   }
 
-  /// Whether this leader should yield because it was asked to avoid leadership (`rest`), is stale or
-  /// is still catching up, and another node could lead immediately.
+  /// Whether this leader should yield because it was asked to avoid leadership (`rest`), is stale,
+  /// knows no agreed time or is still catching up, and another node could lead immediately.
   private var shouldYieldLeadership: Bool {
-    (health.isResting || isStale || isBehind && !mayPropose)
+    (health.isResting || isStale || clock.isGuessed || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
   }
 

@@ -26,7 +26,7 @@ public struct NodeHealth: OptionSet, Hashable, Sendable {
   /// The node should lead only if no other can, because it has an apply backlog, is stale or slow,
   /// or an operator drained it.
   public static let behind = NodeHealth(rawValue: 32)
-  /// The clock is wrong, so the node would give up leadership immediately.
+  /// The clock is wrong, or the node knows no agreed time, so it would give up leadership.
   public static let clockOff = NodeHealth(rawValue: 64)
   /// Not a fault: the node's clients are waiting for time-driven events, so the log's time must
   /// keep advancing.
@@ -81,6 +81,9 @@ struct Health {
 
   /// Whether clients of this node or a connected peer are waiting for time-driven events.
   var isTimeWatched: Bool { watchesTime || peers.contains { $0.health.contains(.watchesTime) } }
+
+  /// Whether a connected peer cannot rely on its clock.
+  var isPeerClockOff: Bool { peers.contains { $0.health.contains(.clockOff) } }
 
   mutating func note(_ health: NodeHealth, of peer: NodeID) {
     peers.removeAll { $0.node == peer }

@@ -20,7 +20,7 @@ extension Coordinator {
   /// For a second after an order book change there is one per depth window instead, because each
   /// client's one-second interval can end in a different window.
   private static let watchedPause: Int64 = 1_000_000
-  /// The interval between empty entries while an idle log's time is ahead of all clocks, in
+  /// The interval between empty entries while a node may learn the time only from them, in
   /// microseconds.
   private static let aheadPause: Int64 = 450_000
   /// The limits on entries that are spread over a round trip. The spacing is in microseconds.
@@ -232,7 +232,7 @@ extension Coordinator {
   ///   * clients are waiting for candles or tickers;
   ///   * a countdown has expired, a scheduled change of a market is due, or an entry has left work unfinished;
   ///   * recorded outcomes must expire before new writes can be accepted; or
-  ///   * the log's time is ahead of all clocks, so other nodes can learn it only from entries.
+  ///   * a node may learn the time only from entries, because the log is ahead of all clocks or its clock is wrong.
   private mutating func proposeTick(_ now: Moment, _ effects: inout Effects) {
     // Queued requests will advance the time themselves, and an empty entry would make them wait longer.
     guard queue.count == 0 || machine.agreement.divided != nil else { return }
@@ -250,7 +250,8 @@ extension Coordinator {
     let isWorkDue =
       stamps.last <= machine.marker.stamp && machine.exchange.nextDeadline ?? .max <= stamp
     let expiresOutcomes = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
-    let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
+    let keepsTime =
+      moved >= Self.aheadPause && (clock.lead > 0 || clock.isGuessed || health.isPeerClockOff)
     guard closesWindow || expiresOutcomes || keepsTime || isWatched || isWorkDue,
       consensus.canPropose
     else { return }

@@ -65,8 +65,19 @@ extension Checker {
         }
       } else {
         events[entry.index] = (entry.stamp, own)
+        check(stamp: entry.stamp, at: entry.index)
       }
     }
+  }
+
+  /// Checks that a timestamp is not in the future, unless two clocks have been that far ahead.
+  private func check(stamp: Int64, at index: UInt64) {
+    // Monotonic clocks drift by up to a tenth while the wall clocks disagree.
+    let error = stamp - (SimNode.wallStart + world.time + world.time / 10 + 1_000_000)
+    guard error > 0, world.nodes.count(where: { $0.machine.wallOffsetMax >= error }) < 2 else {
+      return
+    }
+    fail("time", "one clock has moved index \(index) by \(error / 1_000_000) s into the future")
   }
 
   /// Checks the response to a write. `behaviour` is the node's behaviour version when it received

@@ -101,6 +101,7 @@ extension World {
       guard let node = randomLiveNode() else { return false }
       return strikeClock(kind, node)
     case .allClocks: return strikeAllClocks()
+    case .clockAtStart: return strikeClockAtStart()
     case .slowNode, .slowLink:
       guard let node = chance.chance(50) ? leader : randomLiveNode() else { return false }
       return slowDown(node, kind, for: chance.among(2_000_000..<12_000_000))
@@ -320,6 +321,25 @@ extension World {
       node.setDrift(chance.among(-100_000..<100_000), time)
       later(chance.among(1_000_000..<20_000_000)) { [unowned self] in node.setDrift(0, time) }
     }
+    return true
+  }
+
+  /// Restarts a node with a clock that is hours wrong while another node is away, and sometimes
+  /// restarts the others too. It is the same node throughout a run, so that a majority stays right.
+  private func strikeClockAtStart() -> Bool {
+    let node = nodes[Int(swarm.active) % swarm.nodes]
+    let others = alive.filter { $0 !== node }
+    guard node.boot != nil, node.machine.wallOffset.magnitude < 400_000, !others.isEmpty else {
+      return false
+    }
+    let error: Int64 = chance.pick([8, 8, -8]) * 3_600_000_000
+    let absence: Int64 = chance.among(3_000_000..<10_000_000)
+    let absent = chance.pick(others)
+    kill(absent, .power, why: "away during a start with a wrong clock")
+    restart(absent, after: absence)
+    for other in chance.chance(60) ? alive : [node] { _ = crash(other, .power) }
+    node.machine.wallOffset += error
+    later(chance.among(absence / 2..<absence * 2)) { node.machine.wallOffset -= error }
     return true
   }
 

@@ -135,7 +135,9 @@ final class SimNode {
 
   /// The machine's clock and latency faults.
   struct Machine {
-    var wallOffset: Int64 = 0
+    var wallOffset: Int64 = 0 { didSet { wallOffsetMax = max(wallOffsetMax, wallOffset) } }
+    /// The furthest that the wall clock has been ahead of true time.
+    private(set) var wallOffsetMax: Int64 = 0
     /// How much faster than true time the monotonic clock runs, in parts per million.
     var drift: Int64 = 0
     var pausedUntil: Int64 = 0

@@ -156,7 +156,7 @@ struct StatusPoll {
       return "node \(status.cell("id")) \(state): \(reason)"
     }
     return reasons + warnings + others.map(\.note)
-      + [mismatch, raiseNote, clockNote, auditNote].compactMap { $0 }
+      + [mismatch, raiseNote, auditNote].compactMap { $0 }
   }
 
   /// When the behaviour version rises and the rollback ends, or what the raise waits for.
@@ -186,13 +186,6 @@ struct StatusPoll {
       let newest = heads.max(by: { ($0["number"]?.integer ?? 0) < ($1["number"]?.integer ?? 0) })
     else { return nil }
     return "the audit log ends with record \(newest.cell("number")), hash \(newest.cell("hash"))"
-  }
-
-  /// A warning if cluster time is ahead of the clocks. Clients must then query the server time.
-  private var clockNote: String? {
-    let ahead = statuses.compactMap { $0["timeAhead"]?.integer }.max() ?? 0
-    return ahead == 0
-      ? nil : "the exchange's time is \(ahead / 1_000_000) s ahead of the nodes' clocks"
   }
 }
 

@@ -1,0 +1,60 @@
+// WrongClockTests: a cluster in which one node starts with a wrong clock while another is away.
+
+import Testing
+
+@testable import Replica
+@testable import Simulator
+
+@Suite struct WrongClockTests {
+  static let errors: [Int64] = [8 * 3_600_000_000, -8 * 3_600_000_000]
+
+  /// Returns how far a node's cluster time is ahead of true time.
+  private func error(of node: SimNode, in world: World) throws -> Int64 {
+    try world.status(node).clock.time - SimNode.wallStart - world.time
+  }
+
+  @Test(arguments: errors, [70, 71, 72, 73] as [UInt64])
+  func `a cold start never moves the time ahead, and the third node corrects it`(
+    offset: Int64, seed: UInt64
+  ) throws {
+    let world = try World.serving(seed)
+    for node in world.nodes { world.crash(node) }
+    world.nodes[0].machine.wallOffset = offset
+    world.run(5_000_000)
+    for node in world.nodes.prefix(2) { world.start(node) }
+    world.run(5_000_000)
+    world.trade(5)
+    for node in world.nodes.prefix(2) {
+      #expect(try world.status(node).clock.isGuessed && world.status(node).clock.ahead == 0)
+      #expect(try error(of: node, in: world) < 500_000)
+    }
+    world.start(world.nodes[2])
+    world.run(3_000_000)
+    for node in world.nodes {
+      #expect(try world.status(node).clock.fault == nil)
+      #expect(try error(of: node, in: world).magnitude < 500_000)
+    }
+    #expect(world.violations == [])
+  }
+
+  @Test(arguments: errors)
+  func `a restarted node takes the time from the one that has kept running`(offset: Int64) throws {
+    let world = try World.serving(74)
+    let (restarted, running) = (world.nodes[0], world.nodes[1])
+    world.crash(world.nodes[2])
+    world.crash(restarted)
+    restarted.machine.wallOffset = offset
+    world.run(5_000_000)
+    world.start(restarted)
+    world.run(5_000_000)
+    let boot = try #require(running.boot)
+    boot.coordinator.transferLeadership(running.now(world.time), &boot.effects)
+    world.run(10_000_000)
+    #expect(world.leader === running && running.boot?.coordinator.term ?? 0 > 3)
+    #expect(try world.status(running).faults.contains { $0.contains("last agreed time") })
+    for node in [restarted, running] {
+      #expect(try error(of: node, in: world).magnitude < 500_000)
+    }
+    #expect(world.violations == [])
+  }
+}
