@@ -102,10 +102,6 @@ def set_clocks(cluster, seconds, *nodes):
         new.replace(cluster.folder / f"clock{node}")
 
 
-def wait_healthy(cluster):
-    until(60, lambda: exctl(cluster, "health"), lambda: exctl(cluster, "health")[0] == DONE, pause=0.2)
-
-
 @pytest.mark.parametrize("error", [8 * HOUR, -8 * HOUR])
 def test_a_leader_that_starts_with_a_wrong_clock_beside_one_other_node_leaves_no_trace(error):
     cluster = Cluster()
@@ -127,8 +123,8 @@ def test_a_leader_that_starts_with_a_wrong_clock_beside_one_other_node_leaves_no
         code, _, text = exctl(cluster, "health", "--nodes", "2")
         assert code == FAILED and "uses the lowest clock" in text, text
 
-        cluster.serve(2)
-        wait_healthy(cluster)
+        cluster.start(2)
+        ok(cluster, "health", "--wait", "60")
         assert all(someone.order("BTCUSDT", "BUY", node=node, **ORDER)["orderId"] for node in range(3))
         assert all(cluster.told(node)["timeAhead"] == 0 for node in range(3))
         cluster.check_hashes()
@@ -160,7 +156,7 @@ def test_a_restore_leads_out_of_a_large_error(tmp_path):
         with pytest.raises(Refused, match="-1021"):
             someone.order("BTCUSDT", "BUY", **ORDER)
 
-        ok(cluster, "backup", "once", "--to", str(tmp_path))
+        ok(cluster, "backup", "once", "--to", str(tmp_path), "--keep", "3650d")
         for node in range(3):
             cluster.kill(node)
         new = cluster.grow()
@@ -187,3 +183,14 @@ def test_a_fast_clock_on_the_machine_of_the_backup_expires_no_snapshot(tmp_path)
         first = first.rename(first.with_name(f"snapshot-{index}-{saved}-{node}"))
         ok(cluster, "backup", "once", "--to", str(tmp_path), "--keep", "30d")
         assert len(list(tmp_path.glob("*/snapshot-*"))) == 2 and (first / "manifest").exists()
+
+
+def test_a_snapshot_dated_by_a_fast_clock_does_not_stop_the_next_ones(tmp_path):
+    with Cluster(nodes=1) as cluster:
+        ok(cluster, "backup", "once", "--to", str(tmp_path))
+        first, = tmp_path.glob("*/snapshot-*")
+        _, index, _, node = first.name.split("-")
+        first.rename(first.with_name(f"snapshot-{index}-20990101T000000Z-{node}"))
+        for _ in range(2):
+            ok(cluster, "backup", "once", "--to", str(tmp_path))
+            assert len(list(tmp_path.glob("*/snapshot-*"))) == 2

@@ -121,11 +121,22 @@ import Testing
     var now = Moment(monotonic: 0, wall: Self.wall + Self.hour)
     Self.run(&clock, &now, [-Self.hour], leading: false, seconds: 1)
     #expect(clock.time(now) == now.wall - Self.hour)
+    Self.run(&clock, &now, [-Self.hour - 5_000_000], leading: false, seconds: 3)
+    Self.run(&clock, &now, [-Self.hour], leading: false, seconds: 1)
+    #expect(clock.time(now) == now.wall - Self.hour, "delayed messages leave no lag")
+  }
+
+  @Test func `the clock of a removed voter no longer counts`() {
+    var (clock, now) = Self.clock([0], leading: true)
+    Self.run(&clock, &now, [-Self.hour], leading: true, seconds: 3)
+    clock.resize(others: [], isVoter: true)
+    Self.run(&clock, &now, [], leading: true, seconds: 1)
+    #expect(!clock.isOff && clock.time(now) == now.wall)
   }
 
   @Test func `a learner's own clock does not count`() {
     var clock = ClusterClock(voters: 1)
-    clock.resize(voters: 1, isVoter: false)
+    clock.resize(others: [NodeID(2)], isVoter: false)
     var now = Moment(monotonic: 0, wall: Self.wall - Self.hour)
     Self.run(&clock, &now, [Self.hour], leading: false, seconds: 1)
     #expect(clock.time(now) == now.wall + Self.hour && clock.isOff)

@@ -1,5 +1,6 @@
 // WrongClockTests: a cluster in which one node starts with a wrong clock while another is away.
 
+import Schema
 import Testing
 
 @testable import Replica
@@ -35,6 +36,24 @@ import Testing
       #expect(try error(of: node, in: world).magnitude < 500_000)
     }
     #expect(world.violations == [])
+  }
+
+  /// The older release takes its own clock after a start, and reports no fault.
+  @Test func `a leader that guesses the time does not yield to an older release`() throws {
+    var swarm = Swarm.calm
+    (swarm.oldBinaries, swarm.genesisBehaviour) = ([1], Behaviour.minimum)
+    let world = try World.serving(75, swarm)
+    let (restarted, older) = (world.nodes[0], world.nodes[1])
+    world.crash(world.nodes[2])
+    world.crash(restarted)
+    older.machine.wallOffset = Self.errors[0]
+    world.run(5_000_000)
+    world.start(restarted)
+    world.run(5_000_000)
+    let boot = try #require(older.boot)
+    boot.coordinator.transferLeadership(older.now(world.time), &boot.effects)
+    world.run(10_000_000)
+    #expect(try world.leader === restarted && world.status(restarted).clock.isGuessed)
   }
 
   @Test(arguments: errors)

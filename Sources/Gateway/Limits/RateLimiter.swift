@@ -44,6 +44,8 @@ public final class RateLimiter: Sendable {
 
     /// Resets the counters of windows that ended before `time`.
     mutating func advance(to time: Int64) {
+      // A node that starts with a fast clock counts in the future until it hears the others.
+      if time / RateLimiter.minute < minute - 1 { self = Usage() }
       if time / RateLimiter.minute > minute {
         (minute, weight, strikes) = (time / RateLimiter.minute, 0, 0)
         cancels = .zero

@@ -4,7 +4,7 @@
 // Invariants:
 //   * Wall clocks correct cluster time only while a majority agrees within `agreementLimit`.
 //     Otherwise it follows the monotonic clock from the last agreed time.
-//   * Until the first agreement, it is the lowest voter's clock. A lag is corrected in one step,
+//   * Until the first agreement, it is the lowest known clock. A lag is corrected in one step,
 //     whereas a timestamp from the future stays in the log.
 //   * A leader slews its time by at most 10 % of the elapsed time, unless it lags by more than
 //     `leaderLimit`.
@@ -92,10 +92,12 @@ public struct ClusterClock: Sendable {
     majority = voters / 2 + 1
   }
 
-  /// Follows a membership change. The local clock counts only if this node `isVoter`.
-  public mutating func resize(voters: Int, isVoter: Bool) {
-    precondition(voters > 0, "a cluster needs at least one voter")
-    (majority, self.isVoter) = (voters / 2 + 1, isVoter)
+  /// Follows a membership change. Only the clocks of the other `voters` count, and the local one if
+  /// this node `isVoter`.
+  public mutating func resize(others voters: [NodeID], isVoter: Bool) {
+    precondition(isVoter || !voters.isEmpty, "a cluster needs at least one voter")
+    (majority, self.isVoter) = ((voters.count + (isVoter ? 1 : 0)) / 2 + 1, isVoter)
+    samples.removeAll { !voters.contains($0.peer) }
   }
 
   /// Records the wall clock time carried by a message from `peer`.
@@ -160,12 +162,11 @@ public struct ClusterClock: Sendable {
     if let medianOffset {
       time = corrected(time, towards: now.wall + medianOffset, now, slews: leading)
       basis = .agreed
-    } else if basis != .agreed, let lowest = offsets.first, !injector.has(.trustsOwnClock) {
-      if offsets.count >= majority {
-        (time, basis) = (now.wall + lowest, .lowest)
-      } else {
-        time = min(time, now.wall + lowest)
-      }
+    } else if basis != .agreed, !injector.has(.trustsOwnClock) {
+      let lowest = now.wall + min(offsets.first ?? 0, 0)
+      // The local clock alone must not undo what the others have shown.
+      time = offsets.count > (isVoter ? 1 : 0) ? lowest : min(time, lowest)
+      if offsets.count >= majority { basis = .lowest }
     }
     if medianOffset == nil { behindSince = nil }
     anchorTime = time

@@ -71,7 +71,9 @@ extension Coordinator {
   /// Updates this node's membership status and the clock quorum from the effective configuration.
   mutating func configurationChanged() {
     guard let configuration = consensus.configuration else { return }
-    clock.resize(voters: configuration.voters.count, isVoter: configuration.isVoter(identity.id))
+    clock.resize(
+      others: configuration.voters.map(\.id).filter { $0 != identity.id },
+      isVoter: configuration.isVoter(identity.id))
     admission.follow(configuration, isApplied: machine.marker.configuration != nil)
   }
 

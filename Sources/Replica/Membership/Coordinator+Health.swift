@@ -87,8 +87,15 @@ extension Coordinator {
   /// Whether this leader should yield because it was asked to avoid leadership (`rest`), is stale,
   /// knows no agreed time or is still catching up, and another node could lead immediately.
   private var shouldYieldLeadership: Bool {
-    (health.isResting || isStale || clock.isGuessed || isBehind && !mayPropose)
+    (health.isResting || isStale || othersMayKnowTime || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
+  }
+
+  /// Whether this node only guesses the time, and its peers would report the same of themselves. Those of an
+  /// older release may not.
+  private var othersMayKnowTime: Bool {
+    clock.isGuessed
+      && peers.hellos.allSatisfy { $0.versions.upperBound >= gate.versions.upperBound }
   }
 
   /// Records a peer's health. The flags are empty after the peer disconnects.

@@ -54,7 +54,10 @@ struct HealthCommand: ParsableCommand {
     let end = HTTPClientRequest.now() + wait
     if wait > 0 { client.seconds = min(client.seconds, 2) }
     var poll = StatusPoll(client)
-    while poll.readyCount < wanted, HTTPClientRequest.now() < end {
+    // The faults that keep clients out can pass, as when a starting node completes a majority of clocks.
+    while poll.readyCount < wanted || !poll.lines(of: "clientFaults").isEmpty,
+      HTTPClientRequest.now() < end
+    {
       usleep(100_000)
       poll = StatusPoll(client)
     }

@@ -56,6 +56,15 @@ import Testing
       failure { () throws(APIError) in try limiter.use(100, "a", at: now + 1_000_000) } == nil)
   }
 
+  @Test func `counts and bans from a clock that was fast end when it is corrected`() {
+    let limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1, strikesUntilBan: 1))
+    let future = Self.start + 480 * Self.minute
+    #expect(limiter.rejection(2, "a", at: future)?.status == 418)
+    #expect(limiter.isBanned("a", at: future - 1), "event loops can differ at a boundary")
+    #expect(limiter.rejection(1, "a", at: Self.start) == nil)
+    #expect(limiter.rejection(1, "a", at: Self.start + Self.minute) == nil)
+  }
+
   @Test func `Retry-After gives the seconds until the next minute`() {
     let limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1))
     for (offset, seconds) in [(0, 60), (1, 60), (30_000_000, 30), (59_999_999, 1)]
