@@ -203,11 +203,11 @@ extension AdminService {
     guard let certificate else { return [] }
     return [
       (
-        "tls_certificate_end_seconds", "Unix time at which the current TLS certificate expires.",
+        "tls_certificate_end_seconds", "Unix time at which the TLS certificate chain expires.",
         "\(certificate.end)"
       ),
       (
-        "tls_certificate_refused", "1 if the last TLS certificate reload failed.",
+        "tls_certificate_refused", "1 if the TLS files are unusable for clients.",
         certificate.hasFailed ? "1" : "0"
       ),
     ]

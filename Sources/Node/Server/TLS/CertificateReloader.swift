@@ -2,7 +2,8 @@
 // restart.
 //
 // Invariants: new connections use the latest valid certificate and open ones keep theirs. An
-// unusable certificate or key only produces a log line and a metric.
+// unusable certificate or key only produces a log line and a metric. A chain that clients reject
+// never replaces one that works, and never prevents a start, because the cluster needs the vote.
 // Not here: loading and validation (ServerCertificate).
 
 import Glibc
@@ -56,17 +57,14 @@ final class CertificateReloader: Sendable {
     first = FileState(files)
     let certificate = try ServerCertificate(files)
     current = Mutex(certificate)
-    if let validityProblem = certificate.validityProblem(at: Self.now) {
-      log.warning(
-        "the TLS certificate \(files.certificate) \(validityProblem): clients will reject it")
-    }
+    report(certificate)
   }
 
   /// The TLS context for new connections.
   var context: NIOSSLContext { current.withLock { $0.context } }
-  /// When the current certificate expires, in seconds since 1970.
-  var end: Int64 { current.withLock { $0.end } }
-  /// Whether the last reload failed.
+  /// When the first certificate that clients need expires, in seconds since 1970.
+  var end: Int64 { current.withLock { $0.chain.end } }
+  /// Whether the files hold a chain or key that clients cannot use.
   var hasFailed: Bool { failed.load(ordering: .relaxed) }
 
   private static var now: Int64 { SystemClock.wall() / 1_000_000 }
@@ -75,6 +73,7 @@ final class CertificateReloader: Sendable {
   func run() {
     var events: [Event] = []
     var (loaded, last) = (first, first)
+    var retryAt = current.withLock { $0.chain.futureBegin }
     while true {
       queue.take(into: &events, until: SystemClock.monotonic() + Self.interval)
       if events.contains(.stop) { return }
@@ -83,9 +82,9 @@ final class CertificateReloader: Sendable {
       let seen = FileState(files)
       // The two files are rarely replaced atomically, so wait until both are stable for one
       // interval.
-      if isRequested || seen == last && seen != loaded {
+      if isRequested || seen == last && (seen != loaded || Self.now >= retryAt ?? .max) {
         loaded = seen
-        load()
+        retryAt = load()
       }
       last = seen
     }
@@ -97,22 +96,40 @@ final class CertificateReloader: Sendable {
   /// Ends `run`.
   func stop() { queue.post(.stop) }
 
-  private func load() {
-    do throws(SettingError) {
-      let new = try ServerCertificate(files)
-      let now = Self.now
-      if let validityProblem = new.validityProblem(at: now),
-        current.withLock({ $0.validityProblem(at: now) }) == nil
-      {
-        throw SettingError("the TLS certificate \(files.certificate) \(validityProblem)")
-      }
+  /// Loads the files. Returns the time at which their chain becomes valid, if that is still ahead.
+  private func load() -> Int64? {
+    let old = current.withLock { $0.chain }
+    let working = old.problem == nil ? old : nil
+    let new: ServerCertificate
+    do { new = try ServerCertificate(files, after: working) } catch {
+      refuse("\(error)")
+      return nil
+    }
+    if let objection = new.objection, working != nil, Self.now < old.end {
+      refuse(objection)
+    } else {
       current.withLock { $0 = new }
-      failed.store(false, ordering: .relaxed)
-      let end = LogLine.timestamp(new.end * 1_000_000).prefix(10)
+      let end = LogLine.timestamp(max(0, new.chain.end) * 1_000_000).prefix(10)
       log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
-    } catch {
-      failed.store(true, ordering: .relaxed)
-      log.error("\(error); the previous TLS certificate stays in use")
+      report(new)
+    }
+    return new.chain.futureBegin
+  }
+
+  private func refuse(_ reason: String) {
+    failed.store(true, ordering: .relaxed)
+    log.error("\(reason); the previous TLS certificate stays in use")
+  }
+
+  /// Reports on a certificate that is now in use.
+  private func report(_ certificate: ServerCertificate) {
+    let isRejected = certificate.chain.problem != nil
+    failed.store(isRejected, ordering: .relaxed)
+    guard let objection = certificate.objection else { return }
+    if isRejected {
+      log.error("\(objection); until then, clients will reject it")
+    } else {
+      log.warning("\(objection)")
     }
   }
 }

@@ -1,10 +1,10 @@
 // Loads and validates the TLS certificate and key of the client, admin and FIX ports.
 //
-// Invariant: every instance is usable for serving; each problem with the files is reported in one
-// sentence.
-// Not here: reloading (CertificateReloader), peer certificates (PeerCertificate).
+// Invariant: every instance can be served, although clients may reject it; each problem with the
+// files is reported in one sentence.
+// Not here: verifying the chain (CertificateChain), reloading (CertificateReloader), peer
+// certificates (PeerCertificate).
 
-import Glibc
 import NIOCore
 import NIOSSL
 
@@ -17,16 +17,25 @@ struct TLSFiles: Sendable {
 /// A certificate chain with its matching key.
 struct ServerCertificate: Sendable {
   let context: NIOSSLContext
-  /// The validity period, in seconds since 1970.
-  let begin: Int64
-  let end: Int64
+  let chain: CertificateChain
+  private let path: String
 
   /// Reads and checks both files. Blocking.
-  init(_ files: TLSFiles) throws(SettingError) {
-    let chain = try Self.chain(files.certificate)
+  ///
+  /// - Parameter previous: the chain that clients use so far, if it works.
+  init(_ files: TLSFiles, after previous: CertificateChain? = nil) throws(SettingError) {
+    let found = try Self.certificates(files.certificate)
     let key = try Self.key(files.key)
+    let chain = CertificateChain(
+      found.map(\.parsed), after: previous, at: SystemClock.wall() / 1_000_000)
+    (self.chain, path) = (chain, files.certificate)
+    // Some TLS 1.2 clients require each certificate to be followed by its issuer.
+    let needed = chain.path.filter { !$0.isSelfSigned || $0 == chain.path[0] }
+    let ordered =
+      needed.compactMap { next in found.first { $0.parsed == next } }
+      + found.filter { !needed.contains($0.parsed) }
     var configuration = TLSConfiguration.makeServerConfiguration(
-      certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
+      certificateChain: ordered.map { .certificate($0.served) }, privateKey: .privateKey(key))
     configuration.minimumTLSVersion = .tlsv12
     configuration.applicationProtocols = ["http/1.1"]
     configuration.shutdownTimeout = .seconds(1)
@@ -36,27 +45,27 @@ struct ServerCertificate: Sendable {
       throw SettingError(
         "the TLS key \(files.key) does not belong to the first certificate in \(files.certificate)")
     }
-    begin = Int64(chain[0].notValidBefore)
-    end = Int64(chain[0].notValidAfter)
   }
 
-  /// Returns why clients would reject the certificate at `now` (seconds since 1970), if they would.
-  func validityProblem(at now: Int64) -> String? {
-    if now >= end { return "expired on \(Self.day(end))" }
-    return now < begin ? "is not valid until \(Self.day(begin))" : nil
+  /// Why clients reject the chain, or may do so.
+  var objection: String? {
+    (chain.problem ?? chain.doubt).map { "the TLS certificate \(path) \($0)" }
   }
 
-  private static func day(_ seconds: Int64) -> String {
-    String(LogLine.timestamp(seconds * 1_000_000).prefix(10))
-  }
-
-  private static func chain(_ path: String) throws(SettingError) -> [NIOSSLCertificate] {
+  private static func certificates(
+    _ path: String
+  ) throws(SettingError) -> [(served: NIOSSLCertificate, parsed: X509Certificate)] {
     let text = try SmallFile.readText(path, what: "TLS certificate")
-    let chain = (try? NIOSSLCertificate.fromPEMBytes(text.bytes)) ?? []
-    guard !chain.isEmpty else {
+    let all = (try? NIOSSLCertificate.fromPEMBytes(text.bytes)) ?? []
+    guard !all.isEmpty else {
       throw SettingError("the TLS certificate \(path) contains no certificate in PEM format")
     }
-    return chain
+    return try all.map { served throws(SettingError) in
+      guard let parsed = (try? served.toDERBytes()).flatMap(X509Certificate.init(der:)) else {
+        throw SettingError("the TLS certificate \(path) contains a malformed certificate")
+      }
+      return (served, parsed)
+    }
   }
 
   private static func key(_ path: String) throws(SettingError) -> NIOSSLPrivateKey {
