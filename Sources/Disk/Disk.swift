@@ -65,9 +65,18 @@ public protocol Disk: AnyObject, Sendable {
   /// process or handle holds the lock. The lock is released when the returned object is deallocated
   /// or the process exits.
   func lock(_ path: String) throws(StorageError) -> (any DiskLock)?
+
+  /// If root calls this, the files that the calling thread and its later threads create belong to the service that
+  /// uses the file `path`: its owner, or else the owner of its directory. Call it before writing a service's files.
+  ///
+  /// - Throws: if `path` belongs to another user, and root lacks the privilege to create that user's files.
+  func adoptOwner(of path: String) throws(StorageError)
 }
 
 extension Disk {
+  /// The default implementation does nothing, which suits disks that do not model owners.
+  public func adoptOwner(of path: String) throws(StorageError) {}
+
   /// The default implementation reports unlimited space, so a full disk shows only as a failed
   /// write.
   public func freeBytes(_ directory: String) throws(StorageError) -> Int { .max }

@@ -172,6 +172,8 @@ public final class LinuxDisk: Disk {
     return nil
   }
 
+  public func adoptOwner(of path: String) throws(StorageError) { try FileOwner.adopt(of: path) }
+
   private func requireDirectory(_ path: String) throws(StorageError) {
     var status = stat()
     guard stat(path, &status) == 0 else {
@@ -237,12 +239,15 @@ private final class LinuxFile: DiskFile {
       while filled < count, let base = buffer.baseAddress {
         let n = pread(descriptor, base + filled, count - filled, off_t(offset + filled))
         if n < 0, errno == EINTR { continue }
-        if n < 0 { code = errno }
+        // A device error proves nothing until it repeats.
+        let isRepeated = code != 0
+        code = n < 0 ? errno : 0
+        if StorageError.isBadBlock(code), !isRepeated { continue }
         if n <= 0 { break }
         filled += n
       }
     }
-    guard code == 0 else { throw StorageError(path, "cannot read at offset \(offset)", code: code) }
+    guard code == 0 else { throw StorageError(path, unreadableAt: offset, code: code) }
     return bytes
   }
 

@@ -6,6 +6,7 @@
 import Admin
 import ArgumentParser
 import CLinux
+import Disk
 import Glibc
 import Logging
 import Support
@@ -54,6 +55,9 @@ struct ExnodeMain {
         "the state store cannot be used (\(rebuild.damage)): restarting to replay the whole log"
       )
       Restart.now()
+    } catch var error as StorageError {
+      error.serviceDirectory = settings.dataDirectory
+      fail("\(error)", code: 1)
     } catch {
       fail("\(error)", code: 1)
     }

@@ -1,5 +1,6 @@
 // Opens a node's files and checks that they are consistent with each other.
 //
+// Invariant: only proven damage discards data. Any other error stops the start.
 // Not here: file formats (Storage), interpreting the contents (Replica).
 
 import Disk
@@ -61,15 +62,9 @@ struct NodeFiles {
     var state: StateStore
     var marker = AppliedMarker.initial
     do {
-      if let damage = directory.stateCorruption { throw damage }
-      state = try openStore(directory.statePath, reserve, settings.history.storeOptions)
-      marker = try StateSummary(of: state, newestBehaviour: Drills.newestBehaviour()).marker
-    } catch let error as StorageError where error.isFull {
-      throw error
-    } catch let error as BinaryTooOld {
-      throw error
-    } catch {
-      storeCorruption = "\(error)"
+      (state, marker) = try openState(directory, settings, reserve)
+    } catch let damage as StateCorruption {
+      storeCorruption = damage.description
       state = try openScratchStore(directory, reserve)
     }
     var (store, recovered) = try openLog(directory, settings, reserve, marker, log)
@@ -84,6 +79,30 @@ struct NodeFiles {
       directory: directory, log: store, recovered: recovered, state: state, marker: marker,
       storeCorruption: storeCorruption, oldConfiguration: nil, reserve: reserve, boots: boots,
       release: ReleaseClock(directory, boots.history, log: log))
+  }
+
+  /// Opens the current state store, and reads its position.
+  ///
+  /// - Throws: `StateCorruption` only if the store is proven to be damaged.
+  private static func openState(
+    _ directory: DataDirectory, _ settings: NodeSettings, _ reserve: SpaceReserve
+  ) throws -> (StateStore, AppliedMarker) {
+    let state: StateStore
+    do throws(StorageError) {
+      if let damage = directory.stateCorruption { throw damage }
+      state = try openStore(directory.statePath, reserve, settings.history.storeOptions)
+    } catch {
+      guard error.provesDamage else { throw error }
+      throw StateCorruption("\(error)")
+    }
+    do {
+      return (state, try StateSummary(of: state, newestBehaviour: Drills.newestBehaviour()).marker)
+    } catch let error as BinaryTooOld {
+      throw error
+    } catch {
+      if let failure = state.systemFailure { throw failure }
+      throw StateCorruption("\(error)")
+    }
   }
 
   /// Opens the log, repairs any corruption, and aligns it with an installed snapshot. `marker` is
@@ -155,7 +174,7 @@ struct NodeFiles {
     marker = .initial
   }
 
-  /// Loads the replica and the read model. If the rows are unreadable or inconsistent, the node
+  /// Loads the replica and the read model. If the rows are damaged or inconsistent, the node
   /// starts without them and fetches a snapshot from a peer.
   ///
   /// - Throws: an error with a one-line message, also if no peer could supply the state.
@@ -165,6 +184,7 @@ struct NodeFiles {
     do {
       return try loadOnce(settings, genesis, log)
     } catch let damage as StateCorruption where storeCorruption == nil {
+      if let failure = state.systemFailure { throw failure }
       try discardStore(damage.description)
       return try loadOnce(settings, genesis, log)
     }

@@ -50,6 +50,8 @@ final class NodeProcess: Sendable {
     self.log = log
     self.settings = Mutex(settings)
     if let problem = StartupCheck(settings).problems.first { throw problem }
+    // Threads inherit the owner, so this precedes all that create files.
+    try DataDirectory.adoptOwner(of: settings.dataDirectory)
     for warning in settings.warnings { log.warning("\(warning)") }
     if let files = settings.certificate {
       certificate = try CertificateReloader(files, log: log)

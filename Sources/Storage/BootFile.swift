@@ -42,7 +42,7 @@ public final class BootFile: Sendable {
 
   /// Opens the boot file of `directory`. `nonce` is the random number that identifies this boot.
   ///
-  /// If both slots are unreadable, the age restarts from zero and `note` is set. Peers that
+  /// If both slots are damaged, the age restarts from zero and `note` is set. Peers that
   /// remember the old age then reject the node, and it must be replaced.
   public static func open(
     _ directory: DataDirectory, nonce: UInt64
@@ -58,8 +58,7 @@ public final class BootFile: Sendable {
       try disk.replace(path, with: [UInt8](repeating: 0, count: 2 * slotBytes))
     }
     let file = try disk.open(path, writable: true)
-    // Treat a read error as a corrupt slot. Rewriting the slot may repair it.
-    let slots = (0..<2).map { try? file.read(at: $0 * slotBytes, count: slotBytes) }
+    let slots = [try slot(0, of: file), try slot(1, of: file)]
     let read = slots.map { $0.flatMap(decode) }
     let best = (read[0]?.sequence ?? 0) > (read[1]?.sequence ?? 0) ? 0 : 1
     let found = read[best]
@@ -73,13 +72,32 @@ public final class BootFile: Sendable {
   }
 
   /// Reads a stopped node's boot file without changing it. Returns empty contents if the file is
-  /// missing or unreadable.
+  /// missing or damaged.
   static func read(disk: any Disk, directory: String) throws(StorageError) -> Contents {
     let path = DiskPath.join(directory, name)
     guard try disk.exists(path) else { return Contents() }
     let file = try disk.open(path, writable: false)
-    let slots = (0..<2).compactMap { try? file.read(at: $0 * slotBytes, count: slotBytes) }
-    return slots.compactMap(decode).max { $0.sequence < $1.sequence } ?? Contents()
+    let slots = [try slot(0, of: file), try slot(1, of: file)]
+    return slots.compactMap { $0.flatMap(decode) }.max { $0.sequence < $1.sequence } ?? Contents()
+  }
+
+  /// Reads a slot. Returns `nil` for a bad block, which rewriting the slot may repair.
+  ///
+  /// - Throws: after any other error, and if a newer release wrote the slot.
+  private static func slot(_ number: Int, of file: any DiskFile) throws(StorageError) -> [UInt8]? {
+    let bytes: [UInt8]
+    do { bytes = try file.read(at: number * slotBytes, count: slotBytes) } catch {
+      guard error.isCorruption else { throw error }
+      return nil
+    }
+    var reader = ByteReader(bytes)
+    // The length of another format is unknown, so its checksum can be anywhere after the sequence.
+    if (try? reader.u16()) ?? 0 > version,
+      (10..<slotBytes).contains(where: { StorageError.hasChecksum(bytes, at: $0) })
+    {
+      throw .newerFormat(file.path)
+    }
+    return bytes
   }
 
   private init(_ file: any DiskFile, _ contents: Contents, first: Int, _ note: StorageError?) {

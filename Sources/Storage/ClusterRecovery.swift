@@ -119,6 +119,8 @@ public struct ClusterRecovery {
     do {
       if damage == nil { state = try describe?(directory.statePath) }
     } catch let error as StorageError {
+      // Otherwise an older directory would take the place of an intact one.
+      guard error.provesDamage else { throw error }
       damage = error
     } catch {
       damage = StorageError(directory.statePath, "the state store cannot be used (\(error))")
@@ -182,6 +184,7 @@ public struct ClusterRecovery {
     marks: (UInt64) -> [[UInt8]] = { _ in [] }
   ) throws(StorageError) {
     let directory = source.directory
+    try DataDirectory.adoptOwner(of: directory.path, disk: directory.disk)
     let incarnation = NewLog.lineage(after: configuration, drawn)
     precondition(incarnation != directory.incarnation, "the incarnation must change")
     let known = configuration.map { $0.voters + $0.outgoing + $0.learners } ?? []

@@ -4,7 +4,6 @@
 // Not here: the log and the state store (their scrubs), the boot file, which is rewritten every minute (BootFile).
 
 import Disk
-import Glibc
 
 extension DataDirectory {
   /// Reads the identity and the state pointer from the device, and rewrites them from memory if they are corrupt. Do
@@ -21,7 +20,7 @@ extension DataDirectory {
       do throws(StorageError) {
         if isIntact(try file.onDevice().read(at: 0, count: 4096)) { return }
       } catch {
-        guard error.code == EIO else { throw error }
+        guard error.isCorruption else { throw error }
       }
       try disk.replace(file.path, with: bytes)
       repaired.append(file.path)

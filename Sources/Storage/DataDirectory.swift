@@ -86,6 +86,7 @@ public struct DataDirectory: Sendable {
   ) throws(StorageError) -> DataDirectory {
     precondition(
       genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash must have 32 bytes")
+    try adoptOwner(of: path, disk: disk)
     try disk.makeDirectory(path)
     let lock = try take(path, disk)
     let wanted = LogIdentity(
@@ -97,7 +98,7 @@ public struct DataDirectory: Sendable {
       if let genesis { try disk.replace(DiskPath.join(path, genesisName), with: genesis) }
       try writeIdentity(path, wanted, epoch: 0, disk)
     }
-    let (pointer, damage) = findState(path, disk)
+    let (pointer, damage) = try findState(path, disk)
     // If the sync after renaming the pointer failed, the new pointer is only in the page cache.
     // Make it durable before removing the old store.
     try disk.syncDirectory(path)
@@ -118,15 +119,23 @@ public struct DataDirectory: Sendable {
     guard try disk.exists(DiskPath.join(path, "identity")) else {
       throw StorageError(path, "is not a data directory of a node (it has no file 'identity')")
     }
+    try adoptOwner(of: path, disk: disk)
     let lock = try take(path, disk)
     guard let stored = try readIdentity(path, disk) else {
       throw StorageError(path, "is not a data directory of a node (it has no file 'identity')")
     }
-    let (pointer, damage) = findState(path, disk)
+    let (pointer, damage) = try findState(path, disk)
     return DataDirectory(
       path: path, identity: stored, isNew: false, pointer: pointer, stateCorruption: damage,
       notes: [],
       disk: disk, lock: lock)
+  }
+
+  /// Makes the files that root creates from now on belong to the node's user. The identity shows who that is, even on
+  /// a volume that belongs to root.
+  public static func adoptOwner(of path: String, disk: any Disk = LinuxDisk()) throws(StorageError)
+  {
+    try disk.adoptOwner(of: DiskPath.join(path, "identity"))
   }
 
   /// Returns this directory's space reserve. Pass it in the log's options and check it
@@ -189,23 +198,32 @@ public struct DataDirectory: Sendable {
   /// Returns the current state store, or the reason it is unusable. Without a pointer file the
   /// initial store is current. If that store is missing but a later one exists, the pointer was
   /// lost.
+  ///
+  /// - Throws: any error that does not prove damage.
   private static func findState(
     _ path: String, _ disk: any Disk
-  ) -> (StatePointer, damage: StorageError?) {
+  ) throws(StorageError) -> (StatePointer, damage: StorageError?) {
     do throws(StorageError) {
       let pointer = try StatePointer.read(path, disk)
       if try disk.exists(DiskPath.join(path, pointer.name)) { return (pointer, nil) }
+      let names = try disk.list(path)
+      guard !names.contains(pointer.name) else {
+        throw StorageError(
+          DiskPath.join(path, pointer.name), "is a link to a missing directory; mount its volume")
+      }
       guard pointer == .initial else {
         throw StorageError(
-          DiskPath.join(path, pointer.name), "the state store that CURRENT refers to is missing")
+          DiskPath.join(path, pointer.name), "the state store that CURRENT refers to is missing",
+          isCorruption: true)
       }
-      for name in try disk.list(path) where StatePointer.number(name) ?? 0 > 0 {
+      for name in names where StatePointer.number(name) ?? 0 > 0 {
         throw StorageError(
           DiskPath.join(path, StatePointer.fileName),
-          "is missing, so the current state store is unknown (found '\(name)')")
+          "is missing, so the current state store is unknown (found '\(name)')", isCorruption: true)
       }
       return (pointer, nil)
     } catch {
+      guard error.isCorruption else { throw error }
       return (.initial, error)
     }
   }
@@ -219,6 +237,7 @@ public struct DataDirectory: Sendable {
     do throws(StorageError) {
       incoming = try IncomingSnapshot.read(path, disk)
     } catch {
+      guard error.isCorruption else { throw error }
       notes.append(error)
     }
     let isNoteUsed = incoming.map { $0.name != pointer.name } ?? false
@@ -272,7 +291,7 @@ public struct DataDirectory: Sendable {
     do {
       return try decode(bytes)
     } catch {
-      throw StorageError(file, "the identity of this data directory is damaged (\(error))")
+      throw .undecodable(file, bytes, error, "the identity of this data directory is damaged")
     }
   }
 

@@ -28,6 +28,8 @@ struct CtlFailure: Error, CustomStringConvertible {
   let errorCode: String?
   /// Whether a retry may succeed without operator action.
   let isTransient: Bool
+  /// Whether a file could not be used for a reason that says nothing about its contents, such as its owner.
+  var isSystemFailure = false
 
   init(
     _ description: String, code: Int32 = ExitStatus.failed, errorCode: String? = nil,

@@ -37,7 +37,7 @@ enum StateReading {
   static func agreedContents(_ path: String) throws -> SnapshotContents {
     let contents = try contents(path)
     if let fence = try StateStore.withReadOnly(path: path, isCompared: true, StateFence.load) {
-      throw StorageError(path, "\(fence)")
+      throw StorageError(path, "\(fence)", isCorruption: true)
     }
     return contents
   }

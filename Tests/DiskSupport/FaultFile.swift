@@ -29,7 +29,7 @@ final class FaultFile: DiskFile {
       if content.unreadable.contains(where: {
         $0 * FaultDisk.sectorBytes < end && ($0 + 1) * FaultDisk.sectorBytes > offset
       }) {
-        throw StorageError(path, "cannot read at offset \(offset)", code: EIO)
+        throw StorageError(path, unreadableAt: offset, code: EIO)
       }
       return Array(content.current[offset..<end])
     }

@@ -285,7 +285,9 @@ import Testing
     try makeStoppedNode(disk, 1, entries: 9)
     try makeStoppedNode(disk, 2, entries: 5)
     func describe(_ path: String) throws -> SnapshotContents {
-      guard path.hasPrefix("/n2/") else { throw StorageError(path, "the rows do not add up") }
+      guard path.hasPrefix("/n2/") else {
+        throw StorageError(path, "the rows do not add up", isCorruption: true)
+      }
       return state(3)
     }
     do {

@@ -3,6 +3,7 @@
 // Not here: handling those errors (StoreCorruptionTests).
 
 import Disk
+import Glibc
 import Testing
 
 @testable import Storage
@@ -19,6 +20,22 @@ import Testing
         .isCorruption)
     let refused = error("IO error: While appending to file: /state/000009.sst: Input/output error")
     #expect(!refused.isCorruption && !refused.isFull)
+  }
+
+  @Test(arguments: [EACCES, EMFILE, ENFILE, ENOMEM, EROFS, ESTALE, EIO])
+  func `a system error proves no damage, even if RocksDB calls it corruption`(_ code: Int32) {
+    let reason = String(cString: strerror(code))
+    let found = error(
+      "Corruption: IO error: While open a file for random read: /state/000008.sst: \(reason)")
+    #expect(!found.provesDamage && found.code == code && found.path == "/state/000008.sst")
+  }
+
+  @Test func `a missing file proves damage and an unsupported feature does not`() {
+    let missing = "While opening a file: /state/MANIFEST-000005: No such file or directory"
+    #expect(error("IO error: \(missing)").provesDamage)
+    #expect(error("Corruption: IO error: \(missing)").isCorruption)
+    #expect(!error("Not implemented: Unsupported compression method").provesDamage)
+    #expect(!error("Invalid argument: Column families not opened: later").provesDamage)
   }
 
   @Test(arguments: ["No space left on device", "Disk quota exceeded"])

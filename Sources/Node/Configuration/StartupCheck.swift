@@ -3,6 +3,7 @@
 // Invariant: it writes nothing, takes no lock and occupies no configured port, so it can run beside the node.
 // Not here: the syntax of each setting (NodeSettings).
 
+import Disk
 import Glibc
 import NIOCore
 import Storage
@@ -21,6 +22,9 @@ struct StartupCheck {
     func check(_ setting: SettingName, _ body: () throws -> Void) {
       do {
         try body()
+      } catch var error as StorageError {
+        error.serviceDirectory = settings.dataDirectory
+        found.append(SettingError("\(error)", in: setting))
       } catch {
         let related = (error as? SettingError)?.related ?? []
         found.append(SettingError("\(error)", in: setting, related: related))
@@ -52,12 +56,15 @@ struct StartupCheck {
     return found
   }
 
-  /// Listen addresses that this machine does not have at present. These are not errors, because an address can appear
-  /// later during boot and systemd never retries a unit whose configuration check has failed.
+  /// Listen addresses that this machine does not have at present, and a certificate chain that clients reject. These are
+  /// not errors, because systemd never retries a unit whose configuration check has failed. An address can appear later
+  /// during boot, and a node with a bad chain still votes.
   var warnings: [String] {
-    listeners.filter { !$0.isLocal }.map {
-      "--\($0.setting.rawValue) \($0.address): this machine has no such address, so the node cannot listen there"
-    }
+    let objection = settings.certificate.flatMap { try? ServerCertificate($0).objection }
+    return [objection].compactMap { $0 }
+      + listeners.filter { !$0.isLocal }.map {
+        "--\($0.setting.rawValue) \($0.address): this machine has no such address, so the node cannot listen there"
+      }
   }
 
   private var listeners: [Listener] {
@@ -79,7 +86,9 @@ struct StartupCheck {
     }
     if let reason = Self.whyNotWritable(directory: existing) {
       let place = existing == path ? "" : "\(existing): "
-      throw SettingError("cannot use the data directory \(path): \(place)\(reason)")
+      let isDenied = access(existing, W_OK | X_OK) != 0 && errno == EACCES
+      let remedy = isDenied ? "; " + FileOwner.remedy(for: existing, in: path) : ""
+      throw SettingError("cannot use the data directory \(path): \(place)\(reason)\(remedy)")
     }
     guard let owner = try DataDirectory.node(at: path) else { return true }
     guard owner == settings.id || settings.sources[.id] == nil else {

@@ -59,6 +59,7 @@ struct Scrubber {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return restart()
     }
+    if let error = logFiles.failure { shared.log.error("the log cannot be read: \(error)") }
     do {
       if state.stateDamage == nil { try state.scrub(&rows, bytes: bytes) }
     } catch {

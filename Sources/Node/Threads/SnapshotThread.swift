@@ -416,7 +416,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       try state.install.finish { SnapshotContents(try StateSummary(recounting: $0)) }
     } catch {
       if state.install.isSwapped { Fatal.disk(shared.log, "\(error)") }
-      discard(state.install)
+      // The next attempt reuses the files, if only the system failed to read them.
+      if (error as? StorageError)?.isSystemFailure != true { discard(state.install) }
       return failInstall("\(error)")
     }
     let took = (SystemClock.monotonic() - state.since) / 1000

@@ -31,7 +31,9 @@ struct StoreFindings: Sendable {
   /// One line for each fault, with its remedy.
   var faults: [String] {
     let store = damage.map {
-      "the state store is damaged (\($0)): check its disk, its free space and its peers"
+      $0.isSystemFailure
+        ? "the state store cannot be checked: \($0)"
+        : "the state store is damaged (\($0)): check its disk, its free space and its peers"
     }
     return [store, archiveFault].compactMap { $0 }
       + auditProblems.map {
@@ -92,8 +94,10 @@ struct StoreChecks {
 
   /// Logs the store's damage if it is new.
   mutating func logDamage() {
-    let text = shared.findings.withLock { $0 }.including(state).damage?.description
-    if let text, text != loggedDamage { shared.log.error("the state store is damaged: \(text)") }
+    let text = shared.findings.withLock { $0 }.including(state).damage.map {
+      "the state store \($0.isSystemFailure ? "cannot be checked" : "is damaged"): \($0)"
+    }
+    if let text, text != loggedDamage { shared.log.error("\(text)") }
     loggedDamage = text
   }
 

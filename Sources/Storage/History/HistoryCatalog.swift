@@ -52,7 +52,9 @@ enum HistoryCatalog {
             checksum: try reader.u128(), kinds: try reader.blob16(limit: 256)))
       }
     } catch {
-      throw StorageError(directory, "the list of history files cannot be read (\(error))")
+      if error.isUnknownVersion { throw .newerFormat(directory, "the list of history files") }
+      throw StorageError(
+        directory, "the list of history files cannot be read (\(error))", isCorruption: true)
     }
     return files
   }

@@ -52,13 +52,16 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     for entry in listed {
       guard let name = Name(entry.name),
         current.contains(where: { $0.text == entry.name || $0.replaces(name) })
-      else { throw StorageError(DiskPath.join(directory, entry.name), "is missing") }
+      else {
+        throw StorageError(DiskPath.join(directory, entry.name), "is missing", isCorruption: true)
+      }
     }
     var found: [HistoryFile] = []
     for name in current.sorted(by: { $0.moves.lowerBound < $1.moves.lowerBound }) {
       let next = (found.last?.moves.upperBound ?? 0) + 1
       guard name.moves.lowerBound == next else {
-        throw StorageError(directory, "the history file that starts at move \(next) is missing")
+        throw StorageError(
+          directory, "the history file that starts at move \(next) is missing", isCorruption: true)
       }
       found.append(
         try HistoryFile(

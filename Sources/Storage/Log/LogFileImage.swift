@@ -6,6 +6,7 @@
 import Disk
 import Glibc
 import Raft
+import Wire
 
 /// The condition of a single block, regardless of its neighbours.
 enum BlockState: Equatable {
@@ -38,7 +39,9 @@ struct LogFileImage {
 
   var blocks: Int { bytes.count / LogFormat.blockBytes }
 
-  /// Reads a file, or its first `limit` blocks. Marks unreadable blocks instead of throwing.
+  /// Reads a file, or its first `limit` blocks. Marks the blocks that the device cannot read.
+  ///
+  /// - Throws: after any other error, and if a newer release wrote a block. A repair would discard intact entries.
   static func load(
     _ disk: any Disk, directory: String, number: UInt64, limit: Int = Int.max
   ) throws(StorageError) -> LogFileImage {
@@ -51,19 +54,27 @@ struct LogFileImage {
     do {
       bytes = try file.read(at: 0, count: wanted * LogFormat.blockBytes)
     } catch {
+      guard error.isCorruption else { throw error }
       bytes = []
       bytes.reserveCapacity(wanted * LogFormat.blockBytes)
       for block in 0..<wanted {
         let offset = block * LogFormat.blockBytes
-        if let chunk = try? file.read(at: offset, count: LogFormat.blockBytes) {
-          bytes.append(contentsOf: chunk)
-        } else {
+        do throws(StorageError) {
+          bytes.append(contentsOf: try file.read(at: offset, count: LogFormat.blockBytes))
+        } catch {
+          guard error.isCorruption else { throw error }
           unreadable.insert(block)
         }
         pad(&bytes, to: offset + LogFormat.blockBytes)
       }
     }
     pad(&bytes, to: wanted * LogFormat.blockBytes)
+    for start in stride(from: 0, to: bytes.count, by: LogFormat.blockBytes) {
+      // The header's checksum is verified before its version.
+      do throws(WireError) { _ = try BlockHeader.decode(bytes, at: start) } catch {
+        if error.isUnknownVersion { throw .newerFormat(path) }
+      }
+    }
     return LogFileImage(
       number: number, path: path, bytes: bytes, unreadable: unreadable, fileBytes: size)
   }

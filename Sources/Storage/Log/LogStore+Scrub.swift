@@ -15,6 +15,8 @@ public struct LogScrubCursor: Sendable {
   var end: (logFile: UInt64, block: Int)?
   /// The number of completed passes over the log.
   public internal(set) var rounds = 0
+  /// The error that made the last step skip its blocks, without showing that they are damaged.
+  public internal(set) var failure: StorageError?
 
   public init() {}
 }
@@ -27,6 +29,7 @@ extension LogStore {
   ///   or restart the node so that it repairs the log from its peers.
   public func scrub(_ cursor: inout LogScrubCursor, bytes: Int) -> [LogCorruption] {
     precondition(bytes > 0, "a scrub step must read at least one byte")
+    cursor.failure = nil
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in
       var files = index.logFiles
@@ -57,14 +60,15 @@ extension LogStore {
     }
     let blocks = cursor.block..<min(cursor.block + wanted, next.blocksUsed)
     cursor.block = blocks.upperBound
-    let corruptions = check(next.file, next.number, blocks)
+    var corruptions: [LogCorruption] = []
+    do { corruptions = try check(next.file, next.number, blocks) } catch { cursor.failure = error }
     // A file that was compacted meanwhile has shrunk.
     return index.withLock { $0.logFiles.contains { $0.number == next.number } } ? corruptions : []
   }
 
   private func check(
     _ file: any DiskFile, _ number: UInt64, _ blocks: Range<Int>
-  ) -> [LogCorruption] {
+  ) throws(StorageError) -> [LogCorruption] {
     var corruptions: [LogCorruption] = []
     func damaged(_ block: Int, _ reason: String) {
       corruptions.append(
@@ -72,7 +76,10 @@ extension LogStore {
     }
     // If that fails, this pass reads cached data and the next pass tries again.
     let (device, size) = ((try? file.onDevice()) ?? file, LogFormat.blockBytes)
-    let all = (try? device.read(at: blocks.lowerBound * size, count: blocks.count * size)) ?? []
+    var all: [UInt8] = []
+    do { all = try device.read(at: blocks.lowerBound * size, count: blocks.count * size) } catch {
+      guard error.isCorruption else { throw error }
+    }
     var before: BlockHeader?
     for block in blocks {
       let bytes = Array(all.dropFirst((block - blocks.lowerBound) * size).prefix(size))

@@ -50,6 +50,8 @@ struct SegmentEntry: Sendable {
 
 /// The version of a store's segment files.
 struct SegmentVersion: Equatable {
+  static let newest: UInt8 = 2
+
   /// 0 if the store has no catalog yet. It never decreases.
   var number: UInt8 = 0
   /// The files of history with an earlier timestamp have no candles.
@@ -116,9 +118,12 @@ final class SegmentCatalog: Sendable {
         }
         loaded.entries[place].firstStamp = stamp
       }
+    } catch let error as WireError where error.isUnknownVersion {
+      throw .newerFormat(directory, "the list of segment files")
     } catch {
       throw error as? StorageError
-        ?? StorageError(directory, "the list of segment files cannot be read (\(error))")
+        ?? StorageError(
+          directory, "the list of segment files cannot be read (\(error))", isCorruption: true)
     }
     let (found, disk) = (loaded, LinuxDisk())
     state.withLock { $0 = found }
@@ -272,6 +277,7 @@ final class SegmentCatalog: Sendable {
     if var fields = version.map({ ByteReader($0) }) {
       state.version = SegmentVersion(number: try fields.u8(), candlesSince: try fields.i64())
     }
+    guard state.version.number <= SegmentVersion.newest else { throw WireError.invalid("version") }
     while reader.left > 0 {
       let number = try reader.u64()
       guard let series = FileSeries(rawValue: try reader.u8()) else {

@@ -259,7 +259,7 @@ final class SegmentFile: Sendable {
     do throws(StorageError) {
       stored = try file.read(at: handle.offset, count: handle.stored)
     } catch {
-      throw error.code == EIO ? corruption(file, "is unreadable at byte \(handle.offset)") : error
+      throw error.isCorruption ? corruption(file, "is unreadable at byte \(handle.offset)") : error
     }
     guard stored.count == handle.stored, CRC32C.of(stored) == handle.checksum else {
       throw corruption(file, "has a wrong checksum in the block at byte \(handle.offset)")

@@ -79,7 +79,10 @@ public final class SnapshotInstall {
     isDone = manifest.files.map { _ in false }
     // Ignore a corrupt `incoming` file: the earlier download is needed only as a source of reusable
     // files.
-    let earlier = try? IncomingSnapshot.read(data.path, data.disk)
+    var earlier: IncomingSnapshot?
+    do { earlier = try IncomingSnapshot.read(data.path, data.disk) } catch {
+      guard error.isCorruption else { throw error }
+    }
     let present = data.statePath
     if let earlier, earlier.manifest == manifest,
       DiskPath.join(data.path, earlier.name) != present

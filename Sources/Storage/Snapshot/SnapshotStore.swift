@@ -165,8 +165,8 @@ public final class SnapshotStore: Sendable {
     precondition(count >= 0, "the count must not be negative")
     let removed = state.withLock { state -> [String] in
       let old = state.snapshots.dropFirst(count).filter { !inUse.contains($0.applied) }
-      // A snapshot that was unreadable because of a system error may still be intact.
-      let damaged = state.ignored.filter { count == 0 || $0.code == 0 }
+      // A snapshot that was unreadable because of a system error or its format may still be intact.
+      let damaged = state.ignored.filter { count == 0 || $0.isCorruption && $0.code == 0 }
       let ignored = damaged.compactMap { DiskPath.parent(of: $0.path) }
       state.snapshots.removeAll { old.contains($0) }
       state.ignored.removeAll { damaged.contains($0) }
@@ -398,7 +398,7 @@ public final class SnapshotStore: Sendable {
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes)
     } catch {
-      throw StorageError(path, "this manifest is damaged, so its snapshot is ignored (\(error))")
+      throw .undecodable(path, bytes, error, "this manifest is damaged, so its snapshot is ignored")
     }
   }
 

@@ -60,7 +60,7 @@ struct StatePointer: Equatable {
     do throws(WireError) {
       return try StatePointer(decoding: bytes)
     } catch {
-      throw StorageError(path, "the pointer to the state store is damaged (\(error))")
+      throw .undecodable(path, bytes, error, "the pointer to the state store is damaged")
     }
   }
 
@@ -130,7 +130,8 @@ struct IncomingSnapshot {
     } catch {
       throw StorageError(
         path,
-        "the record of the snapshot download is damaged, so the download will restart (\(error))")
+        "the record of the snapshot download is damaged, so the download will restart (\(error))",
+        isCorruption: true)
     }
   }
 

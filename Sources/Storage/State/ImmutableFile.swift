@@ -46,7 +46,7 @@ final class ImmutableFile: Sendable {
   /// Reads past the page cache. `offset` must be a multiple of 4096.
   func readFromDevice(at offset: Int, count: Int) throws(StorageError) -> [UInt8] {
     do { return try handle.onDevice().read(at: offset, count: count) } catch {
-      guard error.code == EIO else { throw error }
+      guard error.isCorruption else { throw error }
       throw StorageError(path, "is unreadable at byte \(offset)", isCorruption: true)
     }
   }

@@ -33,7 +33,7 @@ struct RocksManifest {
   /// Reads both files from the device. This can fail if RocksDB changes the manifest meanwhile.
   func verify() throws(StorageError) {
     do { try read() } catch {
-      guard error.code == ENOENT || error.code == EIO else { throw error }
+      guard error.code == ENOENT else { throw error }
       throw StorageError(error.path, error.message, code: error.code, isCorruption: true)
     }
   }

@@ -41,8 +41,13 @@ extension StateStore {
       + history.inUse.map(\.contents)
   }
 
-  /// Records a corruption error. Ignores other errors.
+  /// The first read error that proves no damage. Check it before blaming the rows for a failure to load them, because
+  /// their readers do not preserve the kind of an error.
+  public var systemFailure: StorageError? { failed.withLock { $0 } }
+
+  /// Records an error in `damage` or `systemFailure`.
   func note(_ error: StorageError) {
+    if !error.provesDamage, error.missing == nil { failed.withLock { $0 = $0 ?? error } }
     guard !isReadOnly, error.isCorruption else { return }
     // The path may be a snapshot's link to the file.
     let name = DiskPath.name(of: error.path)
@@ -72,18 +77,25 @@ extension StateStore {
     let note = DiskPath.join(path, damageName)
     guard try disk.exists(note) else { return }
     let misread = DiskPath.join(path, misreadName)
-    let verify = {
-      try withReadOnly(path: path) { try ($0 as? StateStore)?.compareChecksums(bytesMax: .max) }
-      return true
-    }
-    let mayServe = try !disk.exists(misread) && (try? verify()) == true
-    guard mayServe else {
+    guard try !disk.exists(misread), try passesVerification(path) else {
       let text = try disk.open(note, writable: false).read(at: 0, count: 4096)
       throw StorageError(
         path, "was found damaged (\(String(decoding: text, as: UTF8.self)))", isCorruption: true)
     }
     try disk.rename(note, to: misread)
     try disk.syncDirectory(path)
+  }
+
+  /// - Throws: if the store cannot be verified, which does not confirm the damage.
+  private static func passesVerification(_ path: String) throws(StorageError) -> Bool {
+    do {
+      try withReadOnly(path: path) { try ($0 as? StateStore)?.compareChecksums(bytesMax: .max) }
+      return true
+    } catch let error as StorageError where !error.provesDamage {
+      throw error
+    } catch {
+      return false
+    }
   }
 
   /// Removes the corruption markers from a store that has since been fully verified
@@ -100,7 +112,7 @@ extension StateStore {
   /// Records the corruption of a snapshot's file in `damage`, if the store still shares that file.
   public func noteIfShared(_ error: StorageError) {
     let own = DiskPath.join(path, DiskPath.name(of: error.path))
-    guard error.isCorruption || error.code == EIO, ImmutableFile.isSameFile(own, error.path) else {
+    guard error.isCorruption, ImmutableFile.isSameFile(own, error.path) else {
       return
     }
     note(StorageError(own, error.message, code: error.code, isCorruption: true))

@@ -53,8 +53,12 @@ struct FolderDestination: BackupDestination {
       let name = folder.isEmpty ? entry : "\(folder)/\(entry)"
       guard name.hasPrefix(prefix) || prefix.hasPrefix(name + "/") else { continue }
       var status = stat()
-      // Another run may have removed the file since the listing.
-      guard stat(path(name), &status) == 0 else { continue }
+      guard stat(path(name), &status) == 0 else {
+        // Another run may have removed the file since the listing. Skipping any other would shorten a restore.
+        if errno == ENOENT { continue }
+        let code = errno
+        throw StorageError(path(name), "cannot look up", code: code)
+      }
       if status.st_mode & S_IFMT == S_IFDIR {
         try collect(name, prefix, &found)
       } else if !entry.hasSuffix(Self.unfinished) {
@@ -77,6 +81,7 @@ struct FolderDestination: BackupDestination {
     let target = path(name)
     let folder = DiskPath.parent(of: target) ?? "."
     let exists = try storage { () throws(StorageError) in
+      try disk.adoptOwner(of: target)
       try disk.makeDirectory(folder)
       return try disk.exists(target)
     }
@@ -136,8 +141,10 @@ extension BackupDestination {
     do throws(StorageError) {
       return try body()
     } catch {
-      let code = error.code == EIO ? CtlFailure.corruptCode : nil
-      throw CtlFailure(error.description, errorCode: code, isTransient: error.isFull)
+      let code = error.isCorruption ? CtlFailure.corruptCode : nil
+      var failure = CtlFailure(error.description, errorCode: code, isTransient: error.isFull)
+      failure.isSystemFailure = error.isSystemFailure
+      throw failure
     }
   }
 }

@@ -376,6 +376,8 @@ struct LogArchive {
         if !error.isTransient, let other = rest.first, other.first <= last.index.value + 1 {
           continue
         }
+        // The file may be intact, so a restore up to an earlier index would be the wrong advice.
+        if error.isSystemFailure { throw error }
         throw CtlFailure(
           "\(error); the last restorable index is \(last.index) (--to-index \(last.index))",
           isTransient: error.isTransient)
