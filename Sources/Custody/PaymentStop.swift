@@ -4,15 +4,17 @@ import Disk
 
 /// A file beside the journal. While it exists, the connector pays nothing except the cold address.
 struct PaymentStop {
-  private let path: String
+  private let journal: String
+  private var path: String { journal + ".stopped" }
   private let disk = LinuxDisk()
 
-  init(_ settings: CommonSettings) { path = settings.journal + ".stopped" }
+  init(_ settings: CommonSettings) { journal = settings.journal }
 
   var isSet: Bool { get throws { try access { try disk.exists(path) } } }
 
   func set(destination: String) throws {
     try access {
+      try disk.adoptOwner(of: journal)
       if let folder = DiskPath.parent(of: path) { try disk.makeDirectory(folder) }
       try disk.replace(path, with: Array((destination + "\n").utf8))
     }

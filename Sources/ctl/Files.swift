@@ -32,8 +32,14 @@ func nonBlankLines(of path: String, what: String) throws(CtlFailure) -> [String]
     .filter { !$0.isEmpty }
 }
 
+/// Makes the files that root creates from now on belong to the service that uses the file `path`.
+func adoptOwner(of path: String) throws(CtlFailure) {
+  do { try LinuxDisk().adoptOwner(of: path) } catch { throw CtlFailure(error.description) }
+}
+
 /// Replaces a file atomically and durably.
 func replaceFile(_ path: String, with bytes: some Sequence<UInt8>) throws(CtlFailure) {
+  try adoptOwner(of: path)
   do { try LinuxDisk().replace(path, with: Array(bytes)) } catch {
     throw CtlFailure(error.description)
   }

@@ -27,6 +27,7 @@ final class JournalFile {
 
   /// Opens or creates the file, and passes each record and its end to `each`, which returns the lines to skip.
   init(_ path: String, on disk: any Disk, each: (JSONValue, _ end: Int) throws -> Span) throws {
+    try disk.adoptOwner(of: path)
     if let folder = DiskPath.parent(of: path) { try disk.makeDirectory(folder) }
     guard let lock = try disk.lock(path + ".lock") else {
       throw CustodyError(

@@ -22,6 +22,7 @@ final class OutputFile {
       throw CtlFailure("\(path) is not a regular file; pass the name of the file to write")
     }
     try FolderDestination.requireWritable(DiskPath.parent(of: path) ?? ".")
+    try adoptOwner(of: path)
     self.path = path
     temporary = "\(path).\(Hex.encode(Random.u64())).part"
     file = try LinuxDisk().create(temporary)

@@ -151,6 +151,7 @@ final class TarDestination: BackupDestination {
         throw StorageError(address, "already exists; choose another name")
       }
       let path = "\(address).\(Hex.encode(Random.u64())).part"
+      try disk.adoptOwner(of: address)
       let file = try disk.create(path)
       partial = (file, path, 0)
       return file

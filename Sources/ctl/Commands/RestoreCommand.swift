@@ -5,6 +5,7 @@
 
 import ArgumentParser
 import Disk
+import Glibc
 import Raft
 import Storage
 import Support
@@ -104,7 +105,15 @@ extension SnapshotCommand {
         try restoration.run(destination, exchange: exchange, toIndex: toIndex, toTime: try moment())
       }
       if let warning = restoration.warning { printError("exctl: warning: \(warning)\n") }
-      printing.show(restoration.json) { restoration.text }
+      printing.show(restoration.json) { restoration.text + ownerAdvice }
+    }
+
+    /// Nothing shows who will run the node if the directory above the new one belongs to root.
+    private var ownerAdvice: String {
+      var status = stat()
+      guard stat(dataDir + "/identity", &status) == 0, status.st_uid == 0 else { return "" }
+      return
+        "\nThe files belong to root. If the node runs as another user, run 'chown -R USER \(dataDir)'."
     }
   }
 }

@@ -45,6 +45,7 @@ final class EventFile: EventSink {
   /// Opens or creates the file, and truncates an incomplete last line.
   init(path: String) throws(CtlFailure) {
     self.path = path
+    try adoptOwner(of: path)
     descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw CtlFailure(errnoAt: path) }
     let end = lseek(descriptor, 0, SEEK_END)

@@ -11,6 +11,7 @@ final class PositionFile {
 
   init(_ path: String) throws(CtlFailure) {
     self.path = path
+    try adoptOwner(of: path)
     // Each write replaces the file, which would drop a lock on the file itself.
     lock = open(path + ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard lock >= 0 else { throw CtlFailure(errnoAt: path + ".lock") }
@@ -25,7 +26,7 @@ final class PositionFile {
 
   /// Returns the stored sequence number, or `nil` if the file does not exist yet.
   func read() throws(CtlFailure) -> String? {
-    guard access(path, F_OK) == 0 else { return nil }
+    guard access(path, F_OK) == 0 || errno != ENOENT else { return nil }
     let lines = try nonBlankLines(of: path, what: "position file")
     guard lines.count == 1, let mark = EventMark(lines[0]) else {
       throw CtlFailure(
