@@ -100,7 +100,7 @@ struct NodeFiles {
     } catch let error as BinaryTooOld {
       throw error
     } catch {
-      if let failure = state.systemFailure { throw failure }
+      if let failure = state.takeSystemFailure() { throw failure }
       throw StateCorruption("\(error)")
     }
   }
@@ -184,7 +184,7 @@ struct NodeFiles {
     do {
       return try loadOnce(settings, genesis, log)
     } catch let damage as StateCorruption where storeCorruption == nil {
-      if let failure = state.systemFailure { throw failure }
+      if let failure = state.takeSystemFailure() { throw failure }
       try discardStore(damage.description)
       return try loadOnce(settings, genesis, log)
     }

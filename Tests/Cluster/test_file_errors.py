@@ -12,6 +12,7 @@ import subprocess
 import pytest
 
 from castle import BUILD, Cluster, until
+from test_exctl import FAILED, exctl
 from test_recover import FUNDS, place
 from test_tls import crc32c
 
@@ -123,6 +124,33 @@ def test_a_block_that_the_device_cannot_read_is_damage(node, failing):
     with cluster.environment(lambda _: failing("read", errno.EIO, "*/state/*.sst")):
         cluster.serve(0)
     assert "replay the whole log" in cluster.log(0) and has_orders()
+
+
+@pytest.mark.parametrize("fault", ["delete", "truncate", "overwrite"])
+@pytest.mark.parametrize("pattern", ["CURRENT", "MANIFEST-*", "*.sst", "*.seg"])
+def test_a_store_with_a_lost_or_spoilt_file_is_rebuilt(node, pattern, fault):
+    cluster, data, has_orders = node
+    for file in (data / "state").glob(pattern):
+        half = file.read_bytes()[:file.stat().st_size // 2]
+        if fault == "delete":
+            file.unlink()
+        else:
+            file.write_bytes(half if fault == "truncate" else half.ljust(file.stat().st_size, b"\x7f"))
+    cluster.serve(0)
+    assert has_orders()
+
+
+def test_a_running_node_reports_a_system_error_and_keeps_its_store(node, failing):
+    cluster = node[0]
+    # The start opens this file a few times, and each later check once.
+    variables = {**failing("open", errno.EMFILE, "*/node1/identity", skip=10), "EXNODE_DRILL_CHECK_MS": "100"}
+    with cluster.environment(lambda _: variables):
+        cluster.start(0)
+    cluster.wait_log(0, "Too many open files", seconds=60)
+    code, out, err = exctl(cluster, "health")
+    assert code == FAILED and "ulimit -n" in out + err and "damaged" not in out + err, out + err
+    cluster.kill(0)
+    check_intact(*node)
 
 
 def test_a_store_that_another_process_has_locked_is_kept(node):

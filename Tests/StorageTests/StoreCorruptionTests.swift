@@ -133,14 +133,26 @@ import Wire
     try #require(count > 0)
   }
 
-  /// Opens a store, makes it hit a read error and condemns it.
-  private static func injectReadError(_ path: String) throws {
+  @Test func `a read error is reported but is no damage if the file can be read again`() throws {
+    let place = TemporaryDirectory()
+    let path = place.file("state")
+    try Self.makeStoreWithHistory(path)
     let store = try StateStore.open(path: path)
-    try failReads(path)
+    try Self.failReads(path)
     let error = #expect(throws: StorageError.self) { try store.row([0x90, 3, 0]) }
     #expect(error?.description.contains("Input/output error") == true)
+    #expect(store.damage == nil)
+    #expect(store.takeSystemFailure() == error)
+    #expect(store.takeSystemFailure() == nil)
+    store.close()
+  }
+
+  /// Condemns an intact store, as after a device has failed a read twice and then recovered.
+  private static func injectReadError(_ path: String) throws {
+    let store = try StateStore.open(path: path)
+    let error = StorageError(path + "/000008.sst", unreadableAt: 0, code: EIO)
+    store.condemn(error)
     #expect(store.stateDamage == error)
-    store.condemn(try #require(error))
     store.close()
   }
 

@@ -56,9 +56,9 @@ struct StartupCheck {
     return found
   }
 
-  /// Listen addresses that this machine does not have at present, and a certificate chain that clients reject. These are
-  /// not errors, because systemd never retries a unit whose configuration check has failed. An address can appear later
-  /// during boot, and a node with a bad chain still votes.
+  /// Listen addresses that this machine does not have at present, and a certificate chain that clients reject. These
+  /// are not errors, because systemd never retries a unit whose configuration check has failed. An address can appear
+  /// later during boot, and a node with a bad chain still votes.
   var warnings: [String] {
     let objection = settings.certificate.flatMap { try? ServerCertificate($0).objection }
     return [objection].compactMap { $0 }

@@ -32,7 +32,7 @@ struct StoreFindings: Sendable {
   var faults: [String] {
     let store = damage.map {
       $0.isSystemFailure
-        ? "the state store cannot be checked: \($0)"
+        ? "the state store cannot be accessed: \($0)"
         : "the state store is damaged (\($0)): check its disk, its free space and its peers"
     }
     return [store, archiveFault].compactMap { $0 }
@@ -73,7 +73,9 @@ struct StoreChecks {
   mutating func checkFiles() throws(StorageError) {
     var lostFile: StorageError?
     defer {
-      shared.findings.withLock { $0.damage = lostFile }
+      // Reads that keep failing must fail the health check, although they repair nothing.
+      let failure = state.takeSystemFailure().flatMap { $0.isSystemFailure ? $0 : nil }
+      shared.findings.withLock { $0.damage = lostFile ?? failure }
       logDamage()
     }
     do {
@@ -95,7 +97,7 @@ struct StoreChecks {
   /// Logs the store's damage if it is new.
   mutating func logDamage() {
     let text = shared.findings.withLock { $0 }.including(state).damage.map {
-      "the state store \($0.isSystemFailure ? "cannot be checked" : "is damaged"): \($0)"
+      "the state store \($0.isSystemFailure ? "cannot be accessed" : "is damaged"): \($0)"
     }
     if let text, text != loggedDamage { shared.log.error("\(text)") }
     loggedDamage = text

@@ -41,11 +41,11 @@ extension StateStore {
       + history.inUse.map(\.contents)
   }
 
-  /// The first read error that proves no damage. Check it before blaming the rows for a failure to load them, because
-  /// their readers do not preserve the kind of an error.
-  public var systemFailure: StorageError? { failed.withLock { $0 } }
+  /// Returns the first error since the last call that proves no damage. Check it before blaming the rows for a failure
+  /// to load them, because their readers do not preserve the kind of an error.
+  public func takeSystemFailure() -> StorageError? { failed.withLock { $0.take() } }
 
-  /// Records an error in `damage` or `systemFailure`.
+  /// Records an error in `damage`, or for `takeSystemFailure`.
   func note(_ error: StorageError) {
     if !error.provesDamage, error.missing == nil { failed.withLock { $0 = $0 ?? error } }
     guard !isReadOnly, error.isCorruption else { return }

@@ -71,7 +71,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   let history: HistoryFiles
   /// The first corruption outside the files that can be repaired.
   let found = Mutex<StorageError?>(nil)
-  /// See `systemFailure`.
+  /// See `takeSystemFailure`.
   let failed = Mutex<StorageError?>(nil)
   /// The key ranges deleted since the last flush.
   let removed = Mutex<[(from: [UInt8], upTo: [UInt8])]>([])
@@ -184,7 +184,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     for entry in store.segments.entries where entry.bytes <= historyBytesMax {
       _ = try entry.file.verify()
     }
-    do { return try body(store) } catch { throw store.systemFailure ?? error }
+    do { return try body(store) } catch { throw store.takeSystemFailure() ?? error }
   }
 
   /// Throws if the disk is too full to open the store. Opening writes a few small files, and
