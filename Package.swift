@@ -114,7 +114,6 @@ let package = Package(
     .target(name: "CMatch"),
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
-    .target(name: "COwner"),
     .target(name: "CGzip", linkerSettings: [.linkedLibrary("z")]),
     .target(name: "CWeb"),
 
@@ -127,7 +126,7 @@ let package = Package(
     module("CastleEngine", ["Engine", "Schema"]),
     module("Match", ["Engine", "CMatch"]),
     module("Replica", ["Raft", "Engine", "Schema", "Wire"]),
-    module("Disk", ["Support", "Wire", "CLinux", "COwner"]),
+    module("Disk", ["Support", "Wire", "CLinux"]),
     module("Storage", ["Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
     module("Reserves", ["Schema", "Wire"]),
     module("Remote", ["Disk", "Support", "Wire", "CCurl"]),

@@ -3,12 +3,16 @@
 #include "ccrash.h"
 #include "clinux.h"
 
+#include <linux/capability.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
+#include <sys/fsuid.h>
 #include <sys/mman.h>
 #include <sys/statfs.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 
 int cl_eventfd(void) { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); }
 
@@ -44,4 +48,16 @@ int cl_begin_write_out(int descriptor, int64_t offset, int64_t count) {
 int64_t cl_file_system(const char *path) {
     struct statfs status;
     return statfs(path, &status) == 0 ? (int64_t)status.f_type : 0;
+}
+
+bool cl_create_files_as(uid_t user, gid_t group) {
+    struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+    struct __user_cap_data_struct held[_LINUX_CAPABILITY_U32S_3];
+    if (syscall(SYS_capget, &header, held) != 0) return false;
+    setfsuid(user);
+    // The call reports no error. With an invalid id, it returns the current one.
+    if ((uid_t)setfsuid((uid_t)-1) != user) return false;
+    setfsgid(group);
+    // The kernel has just disabled the capabilities with which root reads its own backups and credentials.
+    return syscall(SYS_capset, &header, held) == 0;
 }

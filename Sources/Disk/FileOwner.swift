@@ -6,7 +6,7 @@
 //   * nothing changes for any other user
 // Not here: existing files, whose owner only an operator changes.
 
-import COwner
+import CLinux
 import Glibc
 import Synchronization
 
@@ -23,7 +23,7 @@ public struct FileOwner {
     guard service != nil || hasAdopted.load(ordering: .relaxed) else { return }
     hasAdopted.store(true, ordering: .relaxed)
     let owner = service ?? FileOwner(user: 0, group: getegid())
-    if co_create_files_as(owner.user, owner.group) { return }
+    if cl_create_files_as(owner.user, owner.group) { return }
     // In a container without privileges, root may itself be the service, on a volume of another user.
     guard owner.user != 0, status(path)?.st_uid == owner.user else { return }
     let name = name(of: owner.user)

@@ -17,7 +17,7 @@ import Testing
     "CastleEngine": ["Engine", "Schema"],
     "Match": ["Engine", "CMatch"],
     "Replica": ["Raft", "Engine", "Schema", "Wire"],
-    "Disk": ["Support", "Wire", "CLinux", "COwner", "Glibc", "Synchronization"],
+    "Disk": ["Support", "Wire", "CLinux", "Glibc", "Synchronization"],
     "Reserves": ["Schema", "Wire"],
     "Storage": [
       "Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc",

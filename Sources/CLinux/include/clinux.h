@@ -4,7 +4,9 @@
 #define CLINUX_H
 
 #include <semaphore.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /// Opens a non-blocking, close-on-exec eventfd with the counter 0. Returns -1 and sets errno on failure.
 int cl_eventfd(void);
@@ -32,5 +34,9 @@ int cl_begin_write_out(int descriptor, int64_t offset, int64_t count);
 
 /// Returns the type of the file system containing `path` (see statfs(2)), or 0 on failure.
 int64_t cl_file_system(const char *path);
+
+/// Sets the file system ids of the calling thread, and keeps its capabilities. Threads that it starts later inherit
+/// both. Returns false if the thread may not use these ids.
+bool cl_create_files_as(uid_t user, gid_t group);
 
 #endif
