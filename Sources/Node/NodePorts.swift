@@ -231,12 +231,13 @@ struct NodePorts {
 
   /// Creates the email composer. Returns `nil` without a mail server.
   private static func mailComposer(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
-    guard settings.mail != nil, let site = settings.publicURL else { return nil }
+    guard let mail = settings.mail, let site = settings.publicURL else { return nil }
     let branding = settings.web.branding
     var composer = MailComposer(
       venue: branding.name, site: site, vault: vault, translations: branding.translations,
       networkNames: branding.networkNames)
     composer.style = branding.mailStyle
+    composer.quota = MailQuota(perDay: mail.quota)
     return composer
   }
 

@@ -1,6 +1,6 @@
 // SMTPClient: submits email to an SMTP server with libcurl.
 //
-// Not here: the text of a message (CustomerAPI), retries (CustomerAPI's Outbox).
+// Not here: the text of a message (Gateway's Mail), retries (Gateway's Outbox).
 
 import Synchronization
 
@@ -34,8 +34,10 @@ public struct SMTPServer: Sendable {
 public enum SMTPResult: Sendable {
   /// The server accepted the message. `warning` is set if the configured login was not used.
   case accepted(warning: String?)
-  /// The server rejected this message, and may accept others.
+  /// The server will never accept this message.
   case rejected(String)
+  /// The server did not accept this message now, but may accept others.
+  case deferred(String)
   /// No message can be sent at present.
   case unavailable(String)
 }
@@ -88,7 +90,7 @@ public final class SMTPClient: Sendable {
   package func probe() -> String? {
     switch submit([], from: "", to: "") {
     case .accepted: nil
-    case .rejected(let reason), .unavailable(let reason): reason
+    case .rejected(let reason), .deferred(let reason), .unavailable(let reason): reason
     }
   }
 

@@ -42,14 +42,17 @@ final class SMTPTransfer {
       reason += "; check the host in mail-url, and set mail-ca-file for a private CA"
     }
     guard replyCode >= 400 else { return .unavailable(reason) }
-    reason += "; the server replied: \(String(decoding: reply, as: UTF8.self))"
+    let text = String(decoding: reply, as: UTF8.self)
+    reason += "; the server replied: \(text)"
     let rejectedCommand = [CURLE_SEND_ERROR, CURLE_RECV_ERROR, CURLE_WEIRD_SERVER_REPLY]
     guard rejectedCommand.contains(code), readyReplies > 0, replyCode != 421 else {
       return .unavailable(reason)
     }
     if let skippedLogin { reason += " (\(skippedLogin))" }
     // A rejected sender affects every message.
-    return curlError.hasPrefix("MAIL") ? .unavailable(reason) : .rejected(reason)
+    guard !curlError.hasPrefix("MAIL") else { return .unavailable(reason) }
+    return SMTPReply.isPermanent(text, isToRecipient: curlError.hasPrefix("RCPT"))
+      ? .rejected(reason) : .deferred(reason)
   }
 
   func perform(from sender: String, to recipient: String, usesTLS: Bool) {

@@ -53,7 +53,7 @@ public struct NodeStatusReport: Hashable, Sendable {
   public enum Gap: UInt32, CaseIterable, Sendable {
     case plainHTTP = 0
     case loopbackOnly, certificateExpired, noTrustedProxy, untrustedProxy, allProxiesTrusted
-    case noMail, mailFailing, backupDamaged, noScreening
+    case noMail, mailFailing, backupDamaged, noScreening, mailDeferred, mailQuotaExhausted
   }
 
   public init() {}

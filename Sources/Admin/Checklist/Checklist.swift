@@ -120,6 +120,14 @@ struct Checklist {
       add(
         .danger, .mail, "The last email from \(nodes) could not be sent.",
         "Run `exctl mail test ADDRESS` against each such node.")
+    case .mailDeferred:
+      add(
+        .warning, .mail, "The mail server has deferred emails that still wait on \(nodes).",
+        "Read its replies in the log of each such node.")
+    case .mailQuotaExhausted:
+      add(
+        .warning, .mail, "A share of `mail-quota` is used up, so some emails wait or are refused.",
+        "See `castle_mail_quota_exhausted`. Raise `mail-quota` if your provider allows more.")
     case .noScreening:
       add(
         .danger, .networks,

@@ -1,7 +1,7 @@
 // CustomerCall+SignUp: sign-up (registration), password reset and changes of email address.
 //
 // Invariants: responses do not reveal whether a name is registered; no user is stored until the
-// link is opened; a name gets at most three emails an hour across all nodes.
+// link is opened; a name gets at most three emails an hour across all nodes; every request counts against the quota.
 // Not here: email contents (MailComposer), links issued by operators (Admin).
 
 import Gateway
@@ -32,18 +32,36 @@ extension CustomerCall {
   }
 
   /// Sends the email that `write` composes, unless the recipient's hourly limit has been reached.
-  /// Responds with 202 either way.
+  /// Responds with 202 either way, or with 429 if the share has no room for this client.
   private func mail(
-    to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
+    to name: LoginName, _ share: MailQuota.Share, of quota: MailQuota,
+    _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
     guard api.flow.slots.admitMail(at: time) else { return UserSteps.fail(.busy) }
-    return steps.submit(.users(.bookMail(vault.mailSubject(of: name))), as: .edge) {
+    let exhausted = UserSteps.fail(.wait(MailQuota.wait(at: time)))
+    let send = steps.submit(.users(.bookMail(vault.mailSubject(of: name))), as: .edge) {
       [steps] reply, _ in
       steps.readState { model in
-        guard reply == .wait(until: 0), let mail = try write(model) else {
-          return .respond(Self.accepted)
-        }
-        return .mail(mail, isAwaited: false) { _ in .respond(Self.accepted) }
+        guard reply == .wait(until: 0) else { return .respond(Self.accepted) }
+        try quota.refresh(model)
+        // A request without an email counts too, or the remaining room would reveal whether the name is registered.
+        guard quota.take(share, at: steps.time) else { return exhausted }
+        let done = Action.respond(Self.accepted)
+        let rest = try write(model).map { Action.mail($0, isAwaited: false) { _ in done } } ?? done
+        guard let note = quota.takeNote() else { return rest }
+        return steps.submit(.users(.note(note)), as: .edge) { _, _ in rest }
+      }
+    }
+    switch quota.level(of: share, at: time) {
+    case .plenty: return send
+    case .exhausted: return exhausted
+    case .scarce:
+      // One client must not take the rest. Until now, the many customers behind one address were not limited.
+      let client = ShortHash(
+        SHA256.of("castle mail \(share.rawValue) \(request.address.group)".utf8))
+      return steps.submit(.users(.bookMail(client)), as: .edge) { reply, stamp in
+        guard case .wait(let until) = reply, until > stamp else { return send }
+        return UserSteps.fail(.wait((until - stamp) / 1_000_000 + 1))
       }
     }
   }
@@ -69,7 +87,7 @@ extension CustomerCall {
       return try signUp(name, password)
     }
     guard password == nil else { throw .input(.passwordUnwanted) }
-    return mail(to: name) { [vault, time, language] model in
+    return mail(to: name, .signUps, of: composer.quota) { [vault, time, language] model in
       vault.user(named: name, in: model.catalog.directory) == nil
         ? composer.signUp(name, in: language, at: model.stamp)
         : composer.known(name, in: language, at: time)
@@ -149,7 +167,7 @@ extension CustomerCall {
     }
     guard let composer = api.composer else { throw .unavailable(.mail) }
     let name = try mailAddress(typed)
-    return mail(to: name) { [self] model in
+    return mail(to: name, .links, of: composer.quota) { [self] model in
       guard let user = vault.user(named: name, in: model.catalog.directory),
         !user.isOperator, user.state == .active || user.state == .pending
       else { return nil }
@@ -174,7 +192,7 @@ extension CustomerCall {
       let note = AuditNote(subject: user.id, action: "person.address", details: "")
       let command = proven(.users(.note(note)), proof, secrets)
       return steps.submit(command, as: caller.session.id) { [self] _, _ in
-        mail(to: name) { [self] model in
+        mail(to: name, .links, of: composer.quota) { [self] model in
           let directory = model.catalog.directory
           // A credentials change in the meantime cancels this request.
           guard let user = directory.user(user.id), user.version == proof.version,

@@ -10,6 +10,18 @@ import Wire
 
 /// An email.
 public struct Mail: Hashable, Sendable {
+  /// Decides an email's place in the queue.
+  package enum Kind: Int, CaseIterable, Sendable {
+    /// A report of an audit record, such as a security warning.
+    case notification
+    /// A requested link for an existing account. Most last only half an hour.
+    case link
+    case signUp
+    /// One of many similar emails, which must not delay any other.
+    case announcement
+  }
+
+  package var kind = Kind.link
   public var to: String
   /// The sender's display name; empty for none.
   public var senderName = ""
@@ -22,24 +34,18 @@ public struct Mail: Hashable, Sendable {
   public var record: UInt64?
   /// The name in the Message-ID of a digest, which is an email about a customer's orders.
   package var digestName: String?
-  /// Whether this is one of many equal notifications, which must not delay any other email.
-  public var isAnnouncement = false
   /// The recipient of a notification.
   public var user = UserID.nobody
   /// The expiry, in microseconds since 1970.
   public var end: Int64
 
-  /// Whether a user requested this email, such as a login link. It is sent before notifications and digests.
-  var isRequested: Bool { record == nil && digestName == nil }
-
   /// Stands for a test of the connection to the mail server, which sends nothing.
   package static let probe = Mail(to: "", subject: "", text: "", end: 0)
 
-  public init(to: String, subject: String, text: String, record: UInt64? = nil, end: Int64) {
+  public init(to: String, subject: String, text: String, end: Int64) {
     self.to = to
     self.subject = subject
     self.text = text
-    self.record = record
     self.end = end
   }
 

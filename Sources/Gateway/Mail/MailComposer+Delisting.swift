@@ -9,7 +9,7 @@ import Support
 
 /// The progress of the emails for one audit record.
 public struct DelistingMails: Sendable {
-  fileprivate let record: AuditRecord
+  let record: AuditRecord
   fileprivate var cursor: [UInt8]? = []
   fileprivate var notified: Set<UserID> = []
 
@@ -47,7 +47,7 @@ extension MailComposer {
         time == 0 ? [] : [Self.when(time, messages), messages.text("mail.delistingOrders")]
       var mail = notification(
         mails.record, to: name, user, profile, event, (["\(event)."] + facts).map { .text($0) })
-      mail.isAnnouncement = true
+      mail.kind = .announcement
       return mail
     }
   }

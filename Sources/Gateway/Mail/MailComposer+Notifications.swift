@@ -4,7 +4,7 @@
 // A user's notification includes the anti-phishing word, time, device and a link that locks the
 // account.
 // Invariant: the contents come from the audit log and the replicated state, so every node writes the same email.
-// Not here: tracking sent records (MailThread), requested links (MailComposer).
+// Not here: tracking sent records (NotificationMails), requested links (MailComposer).
 
 import Market
 import Schema
@@ -82,7 +82,8 @@ extension MailComposer {
     _ record: AuditRecord, to name: LoginName, _ user: User, _ profile: Profile, _ subject: String,
     _ body: [MailParagraph]
   ) -> Mail {
-    var mail = compose(to: profile, subject, body, end: .max)
+    var mail = compose(to: profile, subject, body, end: record.stamp + NotificationMails.life)
+    mail.kind = .notification
     (mail.to, mail.record, mail.user) = (name.text, record.number, user.id)
     return mail
   }

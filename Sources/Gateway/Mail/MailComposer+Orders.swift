@@ -35,8 +35,10 @@ extension MailComposer {
     }
     texts.append(messages.text("mail.ordersPage"))
     let body = texts.map(MailParagraph.text) + [.link("\(site.origin)/#orders")]
-    var mail = compose(to: profile, event, body, end: .max)
-    (mail.to, mail.user, mail.isAnnouncement) = (name.text, id, true)
+    // A digest is empty if all its notices are too old. The outbox then counts the email as lost.
+    let end = digest.listed.isEmpty ? time : time + OrderMails.life
+    var mail = compose(to: profile, event, body, end: end)
+    (mail.to, mail.user, mail.kind) = (name.text, id, .announcement)
     mail.digestName = "orders-\(time)-\(id.value)"
     return mail
   }

@@ -16,6 +16,8 @@ public struct MailComposer: Sendable {
   let networkNames: NetworkNames
   let translations: Translations
   public var style = MailStyle()
+  /// The quota that the callers count their emails against. Copies of the composer share it.
+  package var quota = MailQuota()
 
   public init(
     venue: String, site: PublicURL, vault: Vault, translations: Translations,
@@ -35,14 +37,18 @@ public struct MailComposer: Sendable {
   /// Returns the sign-up email for a new address.
   public func signUp(_ name: LoginName, in language: String, at time: Int64) -> Mail {
     let link = Link(.signUp, named: name, at: time)
-    return request("mail.signUp", to: Profile(login: name.text, language: language), link)
+    var mail = request("mail.signUp", to: Profile(login: name.text, language: language), link)
+    mail.kind = .signUp
+    return mail
   }
 
   /// Returns the sign-up email for an address that already has an account.
   public func known(_ name: LoginName, in language: String, at time: Int64) -> Mail {
-    request(
+    var mail = request(
       "mail.known", to: Profile(login: name.text, language: language), "\(site.origin)/",
       end: time + Link.Purpose.signUp.life)
+    mail.kind = .signUp
+    return mail
   }
 
   /// Returns the password reset email.

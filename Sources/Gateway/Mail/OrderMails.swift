@@ -46,6 +46,8 @@ package struct OrderMails: Sendable {
   static let action = "mail.orders"
   private static let second: Int64 = 1_000_000
   private static let hour = 3600 * second
+  /// The age at which a notice is dropped, and the life of an email.
+  static let life = 72 * hour
   static let period = 300 * second
   /// The age that an event must have, and the pause between two searches. A stop that fills by then needs no email.
   static let delay = 5 * second
@@ -65,8 +67,8 @@ package struct OrderMails: Sendable {
   private var start = EventNumber(index: 0, ordinal: 0)
   /// The end of the last recorded search, and the time of its record.
   private var recorded: (index: UInt64, time: Int64) = (0, 0)
-  /// Older notices are dropped: after a long outage of the mail server, or when email is first enabled.
-  private var ageMax = 72 * hour
+  /// Whether email has just been enabled, so that only the notices of the last hour count.
+  private var isFirst = false
   private var digests: [UserID: OrderDigest] = [:]
   /// The customers whose email is not composed yet, in id order.
   private var waiting: ArraySlice<UserID> = []
@@ -110,7 +112,11 @@ package struct OrderMails: Sendable {
     switch (result, phase) {
     case (.loaded(let record, let index), .loading): resume(record, appliedIndex: index)
     case (.found(let notices, let next, let isLast), .searching(let round)):
-      for (user, notice) in notices { digests[user, default: OrderDigest()].add(notice) }
+      for (user, notice) in notices {
+        var digest = digests[user] ?? OrderDigest()
+        if notice.time > time - Self.life { digest.add(notice) }
+        digests[user] = digest
+      }
       cursor = next
       if isLast || round == nil && digests.count >= customersMax { endSearch(round, at: time) }
     case (.composed(let mails, let count), .sending(var round)):
@@ -131,7 +137,7 @@ package struct OrderMails: Sendable {
   }
 
   private func search(_ round: Round?, at time: Int64) -> Step {
-    let oldest = time - ageMax
+    let oldest = isFirst ? time - Self.hour : 0
     return .read { [cursor, end = round?.to] model in
       let page = try model.orderNotices(
         from: cursor, before: end, until: end == nil ? time - Self.delay : .max)
@@ -172,7 +178,7 @@ package struct OrderMails: Sendable {
       // An earlier leader would have written a record after that many entries.
       let index = appliedIndex - min(appliedIndex, 2 * Self.entriesPerRecord)
       cursor = EventNumber(index: index, ordinal: 0)
-      (start, ageMax, phase) = (cursor, Self.hour, .searching(nil))
+      (start, isFirst, phase) = (cursor, true, .searching(nil))
       return
     }
     guard let from = details["from"].flatMap({ EventNumber($0) }),
@@ -188,7 +194,7 @@ package struct OrderMails: Sendable {
 
   /// Waits for the next search, which starts at `cursor`.
   private mutating func rest(recordedAt time: Int64, hasMailed: Bool) {
-    (start, recorded, ageMax) = (cursor, (cursor.index, time), 72 * Self.hour)
+    (start, recorded, isFirst) = (cursor, (cursor.index, time), false)
     (phase, due) = (.searching(nil), time + (hasMailed ? Self.period : 0))
   }
 }

@@ -18,6 +18,10 @@ extension UserID {
   package static let restoreTests = UserID(4_294_967_299)
   /// The subject of the records of how far customers have been told about their orders.
   package static let orderMails = UserID(4_294_967_300)
+  /// The subject of the records that count emails against the provider's quota.
+  package static let mailQuota = UserID(4_294_967_301)
+  /// The subject of the records of notifications that later ones have overtaken.
+  package static let postponedMails = UserID(4_294_967_302)
 }
 
 /// The console tickets that were most recently ended.

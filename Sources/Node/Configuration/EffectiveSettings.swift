@@ -84,6 +84,7 @@ extension NodeSettings {
     case .adminPasskeyDomain: web.passkeys.operators.id
     case .webName: web.branding.name
     case .mailHeloName: mail?.server.heloName
+    case .mailQuota: mail.map { String($0.quota) }
     case .oidcLabel: services.openID?.registration.label
     case .traceRatio: tracing.map { String($0.ratio) }
     default: FIXLimits.settings[name].map { String(limits.fix[keyPath: $0]) }

@@ -15,12 +15,15 @@ struct MailSettings {
   var sender: String
   /// The display name that replaces the exchange's name, if `--mail-from` has one.
   var senderName: String?
+  /// The number of emails that the provider accepts in 24 hours.
+  var quota = MailQuota.standard
 
   /// Parses the mail settings. Returns `nil` if `--mail-url` is not set.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
     guard let value = sources[.mailURL] else {
       try sources.reject(
-        [.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName], without: .mailURL)
+        [.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName, .mailQuota],
+        without: .mailURL)
       return nil
     }
     let text = PlainText.trimmed(value.text).lowercased()
@@ -51,6 +54,7 @@ struct MailSettings {
       heloName: try Self.heloName(sources, publicURL, sender: sender))
     server.trustedCertificates = certificates
     server.login = try Self.login(sources)
+    quota = try sources.number(.mailQuota, MailQuota.range) ?? quota
   }
 
   /// Splits `Name <address>` or a plain address.

@@ -379,12 +379,18 @@ struct MailFlags: ParsableArguments {
       otherwise the domain of --mail-from).
       """)
   var mailHeloName: String?
+  @Option(
+    help: """
+      The number of emails that the mail provider accepts in 24 hours, from all nodes together. \
+      Sign-ups, password resets and emails about orders get only shares of it (default: 50000).
+      """)
+  var mailQuota: String?
 
   var values: [(SettingName, String?)] {
     [
       (.mailURL, mailURL), (.mailFrom, mailFrom), (.mailUser, mailUser),
       (.mailPasswordFile, mailPasswordFile), (.mailCAFile, mailCAFile),
-      (.mailHeloName, mailHeloName),
+      (.mailHeloName, mailHeloName), (.mailQuota, mailQuota),
     ]
   }
 }

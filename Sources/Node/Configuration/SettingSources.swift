@@ -77,6 +77,7 @@ enum SettingName: String, CaseIterable {
   case mailPasswordFile = "mail-password-file"
   case mailCAFile = "mail-ca-file"
   case mailHeloName = "mail-helo-name"
+  case mailQuota = "mail-quota"
   case accessLog = "access-log"
   case logFormat = "log-format"
   case slow = "slow-ms"

@@ -124,6 +124,8 @@ extension AdminService {
     case .noScreening: settings.services.screening == nil
     case .noMail: settings.mail == nil
     case .mailFailing: shared.isMailFailing.load(ordering: .relaxed)
+    case .mailDeferred: shared.metrics.mails.queue.withLock { $0.deferred > 0 }
+    case .mailQuotaExhausted: shared.metrics.mails.queue.withLock { !$0.exhaustedShares.isEmpty }
     case .backupDamaged: shared.backup.withLock { $0.damage != nil }
     }
   }

@@ -68,12 +68,6 @@ final class Metrics: Sendable {
     let fileRepairs = Counter()
   }
 
-  /// Emails to users.
-  struct Mails {
-    let sent = Counter()
-    let lost = Counter()
-  }
-
   /// Spans for the trace collector.
   struct Traces {
     let exported = Counter()
@@ -116,7 +110,7 @@ final class Metrics: Sendable {
   let damage = Damage()
   let roleChanges = Counter()
   let passwordsHashed = Counter()
-  let mails = Mails()
+  let mails = MailMetrics()
   let traces = Traces()
 
   func count(status: Int) {
@@ -181,6 +175,7 @@ final class Metrics: Sendable {
       "store_repairs_total", "Lost or damaged files that were repaired.", damage.fileRepairs)
     counter("role_changes_total", "Changes of role, term or leader.", roleChanges)
     addServiceCounters(linesLost: linesLost, counter)
+    out += mails.text
     out += histograms
     for gauge in gauges {
       head(gauge.name, gauge.help, "gauge")
@@ -215,10 +210,7 @@ final class Metrics: Sendable {
     counter("passwords_hashed_total", "Password hashes computed.", passwordsHashed)
     counter("request_lines_lost_total", "Access log and slow order lines dropped.", linesLost)
     counter("mails_sent_total", "Emails accepted by the mail server.", mails.sent)
-    counter(
-      "mails_lost_total", "Emails dropped after rejection or because the queue was full.",
-      mails.lost
-    )
+    counter("mails_lost_total", "Emails that will never be sent, for any cause.", mails.lost)
     counter("history_fetches_total", "Blocks fetched from the history archive.", archive.fetched)
     counter(
       "history_archived_bytes_total", "Bytes uploaded to the history archive.", archive.bytesStored)

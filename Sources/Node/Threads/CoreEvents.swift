@@ -169,8 +169,8 @@ enum MailEvent: Sendable {
   case send(Mail)
   /// Sends immediately and reports the result to a waiting request.
   case sendNow(Mail, ticket: UInt64)
-  /// Notifications from the audit log; `nil` if the read failed.
-  case trail(AuditMailPage?)
+  /// The result of a step of the notifications.
+  case trail(NotificationMails.Result, step: UInt64)
   /// The result of a step of the emails about orders.
   case orders(OrderMails.Result, step: UInt64)
   case stop

@@ -7,16 +7,27 @@
 import Gateway
 import Glibc
 import Remote
+import Schema
 import Support
 import Synchronization
 
 /// The thread that sends email.
 final class MailThread: Sendable {
+  /// The sources of the emails that only the leader sends.
+  private struct Mailers {
+    var audit: AuditMailer?
+    var orders: OrderMailer?
+    /// The term in which this node leads.
+    var term: UInt64?
+  }
+
   private static let second: Int64 = 1_000_000
 
   private let smtp: (client: SMTPClient, sender: String, senderName: String?)?
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
+  /// The second in which a deferral was last logged.
+  private let deferralLoggedAt = Atomic<Int64>(0)
   /// Composes the emails; `nil` if email or user logins are disabled.
   private let composer: MailComposer?
   private let queues: NodeQueues
@@ -41,73 +52,106 @@ final class MailThread: Sendable {
   func run() {
     var outbox = Outbox()
     var batch: [MailEvent] = []
-    var auditMailer = composer.map {
-      AuditMailer($0, queues: queues, shared: shared, loop: loops[0])
-    }
-    var orderMailer = composer.map {
-      OrderMailer($0, runner: ActionRunner(queues: queues, metrics: shared.metrics), loop: loops[0])
-    }
+    let runner = ActionRunner(queues: queues, metrics: shared.metrics)
+    var mailers = Mailers(
+      audit: composer.map { AuditMailer($0, runner: runner, shared: shared, loop: loops[0]) },
+      orders: composer.map { OrderMailer($0, runner: runner, loop: loops[0]) })
+    var isBusy = false
     while true {
-      var pause = outbox.due.map { max(0, $0 - shared.clusterTime) }
-      if auditMailer != nil { pause = min(pause ?? .max, Self.second) }
+      let pause = composer == nil ? nil : isBusy ? 0 : Self.second
       queues.mail.take(into: &batch, until: pause.map { SystemClock.monotonic() + $0 })
+      var lost: [LostMail] = []
       for event in batch {
+        let time = shared.clusterTime
         switch event {
-        case .stop: return
-        case .send(let mail): queue([mail], in: &outbox)
+        case .stop: return reportStop(outbox)
+        case .send(let mail): outbox.add(mail, at: time)
         case .sendNow(let mail, let ticket):
           let (outcome, receipt) = send(mail)
-          if outcome == .accepted { outbox.wake() }
+          // A probe does not show that the server accepts emails.
+          if outcome == .accepted, mail != .probe { outbox.wake(at: time) }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
-        case .trail(let page): queue(auditMailer?.receive(page) ?? [], in: &outbox)
+        case .trail(let result, let step):
+          lost += mailers.audit?.receive(result, step: step, into: &outbox, at: time) ?? []
         case .orders(let result, let step):
-          queue(orderMailer?.receive(result, step: step, at: shared.clusterTime) ?? [], in: &outbox)
+          for mail in mailers.orders?.receive(result, step: step, at: time) ?? [] {
+            outbox.add(mail, at: time)
+          }
         }
       }
       batch.removeAll(keepingCapacity: true)
-      if let mail = outbox.next(at: shared.clusterTime), send(mail, of: &outbox),
-        mail.record != nil
-      {
-        auditMailer?.recordUndeliverable(mail, at: shared.clusterTime)
-      }
-      follow(&auditMailer, &orderMailer, &outbox)
-      shared.mailsWaiting.store(outbox.count + (orderMailer?.count ?? 0), ordering: .relaxed)
+      isBusy = sendNext(of: &outbox)
+      follow(&mailers, &outbox)
+      report(lost + outbox.takeLost(), mailers.audit)
+      publish(outbox, uncomposed: mailers.orders?.count ?? 0)
     }
   }
 
-  private func queue(_ mails: [Mail], in outbox: inout Outbox) {
-    for mail in mails where !outbox.add(mail, at: shared.clusterTime) {
-      shared.metrics.mails.lost.add()
-    }
-  }
-
-  private func follow(
-    _ auditMailer: inout AuditMailer?, _ orderMailer: inout OrderMailer?, _ outbox: inout Outbox
-  ) {
-    guard let term = shared.status.withLock({ $0.role == .leader ? $0.term : nil }) else {
-      auditMailer?.reset()
-      orderMailer?.reset()
-      return outbox.dropRecords()
+  private func follow(_ mailers: inout Mailers, _ outbox: inout Outbox) {
+    let term = shared.status.withLock { $0.role == .leader ? $0.term : nil }
+    // Terms are compared because another node may have led while this thread waited for the mail server.
+    if exchange(&mailers.term, with: term) != term {
+      mailers.audit?.reset()
+      mailers.orders?.reset()
+      outbox.dropLeaderMails()
     }
     let newest = shared.catalog.withLock { $0 }.directory.auditHead?.number ?? 0
-    guard newest > 0 else { return }
-    auditMailer?.advance(outbox, newest: newest, at: shared.clusterTime)
-    orderMailer?.advance(outbox, term: term, at: shared.clusterTime)
+    guard term != nil, newest > 0 else { return }
+    mailers.audit?.advance(outbox, newest: newest, at: shared.clusterTime)
+    mailers.orders?.advance(outbox, at: shared.clusterTime)
   }
 
-  /// Sends a queued email. Returns whether it was abandoned.
-  private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
+  /// Attempts the next email. Returns `false` if none is due.
+  private func sendNext(of outbox: inout Outbox) -> Bool {
+    let time = shared.clusterTime
+    let admit = { [composer] in composer?.quota.take(.announcements, at: time) ?? false }
+    guard let mail = outbox.next(at: time, admit: admit) else { return false }
     let (outcome, receipt) = send(mail)
     let reason = receipt.redactedFailure ?? ""
-    let isAbandoned = outbox.record(outcome, of: mail, at: shared.clusterTime)
+    outbox.record(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
     case .accepted: shared.metrics.mails.sent.add()
     case .unavailable: shared.log.warning("email delivery is delayed: \(reason)")
-    case .rejected:
-      if isAbandoned { shared.metrics.mails.lost.add() }
-      shared.log.notice("the mail server rejected an email: \(reason)")
+    case .rejected: shared.log.notice("the mail server rejected an email: \(reason)")
+    case .deferred:
+      // Thousands of emails may be retried every minute.
+      let second = time / Self.second
+      if deferralLoggedAt.exchange(second, ordering: .relaxed) != second {
+        shared.log.notice("the mail server deferred an email: \(reason)")
+      }
     }
-    return isAbandoned
+    return true
+  }
+
+  /// Counts and logs lost emails. A notification that the server did not take also gets an audit record.
+  private func report(_ lost: [LostMail], _ mailer: AuditMailer?) {
+    for (cause, group) in Dictionary(grouping: lost, by: \.cause) {
+      shared.log.warning("emails lost: \(group.count), each because \(cause.rawValue)")
+    }
+    for loss in lost {
+      shared.metrics.mails.lost.add()
+      guard let record = loss.mail.record, loss.cause == .rejected || loss.cause == .expired else {
+        continue
+      }
+      let note = AuditNote(
+        subject: loss.mail.user, action: "mail.refused", details: "record=\(record)")
+      mailer?.record(note, at: shared.clusterTime)
+    }
+  }
+
+  private func reportStop(_ outbox: Outbox) {
+    guard outbox.linkCount > 0 else { return }
+    shared.log.warning("emails lost: \(outbox.linkCount), each because this node stops")
+  }
+
+  private func publish(_ outbox: Outbox, uncomposed: Int) {
+    shared.mailsWaiting.store(outbox.count + uncomposed, ordering: .relaxed)
+    let exhausted = MailQuota.Share.allCases.filter {
+      composer?.quota.level(of: $0, at: shared.clusterTime) == .exhausted
+    }
+    let queue = MailMetrics.Queue(
+      links: outbox.linkCount, deferred: outbox.deferredCount, exhaustedShares: exhausted)
+    shared.metrics.mails.queue.withLock { $0 = queue }
   }
 
   private func send(_ mail: Mail) -> (MailResult, MailReceipt) {
@@ -131,6 +175,7 @@ final class MailThread: Sendable {
       if let warning, !isRepeated { shared.log.warning("mail: \(warning)") }
       return (.accepted, MailReceipt(warning: warning))
     case .rejected(let reason): return (.rejected, MailReceipt(failure: reason))
+    case .deferred(let reason): return (.deferred, MailReceipt(failure: reason))
     case .unavailable(let reason): return (.unavailable, MailReceipt(failure: reason))
     }
   }

@@ -16,7 +16,6 @@ struct OrderMailer {
   /// The number of the running step, or else of the next one.
   private var number: UInt64 = 0
   private var isRunning = false
-  private var term: UInt64 = 0
 
   init(_ composer: MailComposer, runner: ActionRunner, loop: LoopState) {
     (self.composer, self.runner, self.loop) = (composer, runner, loop)
@@ -27,9 +26,7 @@ struct OrderMailer {
   var count: Int { mails.count }
 
   /// Starts the next step, if one is due.
-  mutating func advance(_ outbox: Outbox, term: UInt64, at time: Int64) {
-    // Another node may have led while this thread waited for the mail server.
-    if exchange(&self.term, with: term) != term { reset() }
+  mutating func advance(_ outbox: Outbox, at time: Int64) {
     guard !isRunning, let step = mails.step(at: time, hasUnsent: outbox.hasUntriedDigests) else {
       return
     }

@@ -121,7 +121,7 @@ struct OrderMailTests {
         It expired because it would have traded with one of your own orders.
         """, "See the current state of your orders here:", "https://castle.example/#orders",
       ])
-    #expect(mail.to == "ada@example.com" && mail.isAnnouncement && mail.record == nil)
+    #expect(mail.to == "ada@example.com" && mail.kind == .announcement && mail.record == nil)
   }
 
   @Test func `is silent about what the customer expects`() throws {
@@ -186,6 +186,15 @@ struct OrderMailTests {
     let all = Set(first + rest + later)
     #expect(
       all.map { $0.text.ranges(of: "The stop triggered").count }.reduce(0, +) == 9 * names.count)
+  }
+
+  @Test func `an email whose notices are too old has expired, so that it is counted`() throws {
+    let (ada, leader) = (try trader("ada@example.com"), Leader(fixture))
+    try place(ada, .sell, at: 72, stop: 75)
+    try trade(at: 60)
+    #expect(try leader.run().map(\.end) == [venue.time + OrderMails.life])
+    try delist()
+    #expect(try leader.run(after: OrderMails.life).map(\.end) == [venue.time])
   }
 
   @Test func `every cause has a message`() {

@@ -43,6 +43,7 @@ final class CustomerFixture {
 
   let venue: Venue
   let vault = LoginSecretsTests.vault
+  private(set) var composer: MailComposer
   private let api: CustomerService
   private let trading: RESTAPI
   var limiter = RateLimiter(
@@ -51,18 +52,18 @@ final class CustomerFixture {
   var loginAttempts = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
-  init(mails: Bool = false, openID: OpenIDClient? = nil) throws {
+  init(mails: Bool = false, quota: Int = MailQuota.standard, openID: OpenIDClient? = nil) throws {
     venue = try Venue()
     var settings = GatewaySettings()
     settings.login = .loopback
     settings.relyingParty = RelyingParty(id: "localhost", name: "Castle")
     settings.translations = .builtIn
+    composer = MailComposer(venue: "Castle", site: Self.site, vault: vault, translations: .builtIn)
+    composer.quota = MailQuota(perDay: quota)
     api = try #require(
       CustomerService(
         LoginFlow(vault: vault), settings: settings, venue: "castle",
-        composer: mails
-          ? MailComposer(venue: "Castle", site: Self.site, vault: vault, translations: .builtIn)
-          : nil,
+        composer: mails ? composer : nil,
         openID: openID))
     trading = RESTAPI(settings: settings)
   }

@@ -1,0 +1,39 @@
+// MailMetrics: what the mail thread has sent and lost, and what waits.
+//
+// Not here: the queue (Gateway's Outbox), the checklist's texts (Admin).
+
+import Gateway
+import Synchronization
+
+/// The metrics of email. Safe to share.
+final class MailMetrics: Sendable {
+  /// The state of the queue, which the mail thread replaces after each attempt.
+  struct Queue {
+    /// The links that wait. They exist only in this process.
+    var links = 0
+    var deferred = 0
+    var exhaustedShares: [MailQuota.Share] = []
+  }
+
+  let sent = Counter()
+  let lost = Counter()
+  let queue = Mutex(Queue())
+
+  var text: String {
+    let queue = queue.withLock { $0 }
+    let shares = MailQuota.Share.allCases.map {
+      "castle_mail_quota_exhausted{share=\"\($0.rawValue)\"} \(queue.exhaustedShares.contains($0) ? 1 : 0)\n"
+    }
+    return """
+      # HELP castle_mail_links_waiting Waiting emails with requested links, which a restart would lose.
+      # TYPE castle_mail_links_waiting gauge
+      castle_mail_links_waiting \(queue.links)
+      # HELP castle_mail_deferred Waiting emails that the mail server has deferred.
+      # TYPE castle_mail_deferred gauge
+      castle_mail_deferred \(queue.deferred)
+      # HELP castle_mail_quota_exhausted 1 while a share of mail-quota has no room.
+      # TYPE castle_mail_quota_exhausted gauge
+
+      """ + shares.joined()
+  }
+}
