@@ -31,6 +31,13 @@ need_minio() {
     echo "Cannot install MinIO, which requires micromamba and conda-forge. The S3 tests will use moto instead."
 }
 
+# Unpacks Postfix, of which the tests of email start private instances (Tests/Cluster/postfix.py).
+need_postfix() {
+  need_packages libdb5.3 libicu72 libnsl2 libsasl2-2
+  [[ -x $tools/postfix/usr/lib/postfix/sbin/master ]] || unpack postfix postfix ||
+    die "cannot unpack Debian's postfix package; see $tools/postfix.log"
+}
+
 # Installs Chromium and the JavaScript checkers for the tests of the web pages.
 need_browser() {
   need_packages chromium-headless-shell eslint nodejs node-typescript

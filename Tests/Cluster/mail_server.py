@@ -7,6 +7,12 @@ import re
 from aiosmtpd.controller import Controller
 from castle import free_ports, until
 
+SITE = "https://castle.example"
+
+
+def flags(port):
+    return ["--mail-url", f"smtp://127.0.0.1:{port}", "--mail-from", "venue@castle.example", "--public-url", SITE]
+
 
 class Mailbox:
     """Takes mails to everybody but whose address begins with `no-`."""

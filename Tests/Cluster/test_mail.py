@@ -8,16 +8,11 @@ import time
 import pytest
 from browser import PASSWORD, Browser, customer, totp
 from castle import BUILD, Cluster, Refused, free_ports, until
-from mail_server import Mailbox
+from mail_server import SITE, Mailbox, flags
 from money import Owner, open_money
 from people import Clock, Operator
 
-SITE = "https://castle.example"
 NEW = "another horse, 9 batteries"
-
-
-def flags(port):
-    return ["--mail-url", f"smtp://127.0.0.1:{port}", "--mail-from", "venue@castle.example", "--public-url", SITE]
 
 
 @pytest.fixture(scope="module")
@@ -194,6 +189,7 @@ def test_a_notice_of_an_operator_reaches_the_page_and_programs(cluster):
     (["--mail-from", "a@b.example"], "needs --mail-url"),
     ([*flags("PORT"), "--mail-ca-file", __file__], "contains no PEM certificate"),
     ([*flags("PORT"), "--mail-helo-name", "two words"], "is not a host name"),
+    ([*flags("PORT"), "--mail-quota", "0"], "is not a number from 100"),
 ])
 def test_wrong_settings_are_named(more, words):
     port = str(free_ports(1)[0])
