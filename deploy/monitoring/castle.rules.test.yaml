@@ -99,6 +99,8 @@ tests:
     alert_rule_test:
       - {eval_time: 1h, alertname: CastleNoLeader}
       - {eval_time: 1h, alertname: CastleMailsWait}
+      - {eval_time: 1h, alertname: CastleMailsLost}
+      - {eval_time: 1h, alertname: CastleMailQuota}
       - {eval_time: 1h, alertname: CastleHistoryArchive}
       - {eval_time: 1h, alertname: CastleWalletsShort}
       - {eval_time: 1h, alertname: CastleHoldingsStale}
@@ -325,6 +327,41 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
             exp_annotations: {summary: "Emails waiting to be sent: 3."}
+
+  - name: CastleMailsLost
+    interval: 1m
+    input_series:
+      - {series: 'castle_mails_lost_total{job="castle", instance="n1"}', values: "0x100 1x199 2x200"}
+      - {series: 'castle_start_time_seconds{job="castle", instance="n1"}', values: "0x500"}
+      - {series: 'castle_mail_links_waiting{job="castle", instance="n2"}', values: "0x180 2x19 _x9 0x290"}
+      - {series: 'castle_start_time_seconds{job="castle", instance="n2"}', values: "0x200 _x9 12540x290"}
+      - {series: 'castle_mails_lost_total{job="castle", instance="n3"}', values: "_x400 4x99"}
+      - {series: 'castle_start_time_seconds{job="castle", instance="n3"}', values: "_x400 24000x99"}
+    alert_rule_test:
+      - {eval_time: 100m, alertname: CastleMailsLost}
+      - eval_time: 102m
+        alertname: CastleMailsLost
+        exp_alerts: &lost
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "Emails were lost in the last hour."}
+      - {eval_time: 195m, alertname: CastleMailsLost}
+      - {eval_time: 215m, alertname: CastleMailsLost, exp_alerts: *lost}
+      - {eval_time: 390m, alertname: CastleMailsLost}
+      - {eval_time: 405m, alertname: CastleMailsLost, exp_alerts: *lost}
+      - {eval_time: 470m, alertname: CastleMailsLost}
+
+  - name: CastleMailQuota
+    interval: 1m
+    input_series:
+      - {series: 'castle_mail_quota_exhausted{job="castle", instance="n1", share="signUps"}', values: "0x10 1x10 0x80"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CastleMailQuota}
+      - eval_time: 30m
+        alertname: CastleMailQuota
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", share: "signUps"}
+            exp_annotations: {summary: "The share signUps of the email quota is used up."}
+      - {eval_time: 90m, alertname: CastleMailQuota}
 
   - name: CastleHistoryArchive
     interval: 1m
