@@ -217,7 +217,7 @@ struct CustomerCall: Sendable {
   func readState(
     _ caller: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, User) throws -> Action
   ) -> Action {
-    steps.readState { [time] model in
+    steps.readState(payer: .account(caller.user.account)) { [time] model in
       let directory = model.catalog.directory
       guard let session = directory.session(caller.session.id), time < session.end,
         let user = directory.user(session.user)

@@ -117,7 +117,7 @@ enum ParserFuzz {
       }
     case .offload(.signature, let then, _): try check(then())
     case .submit(let request, _): try check(request)
-    case .readState(_, let failure), .offload(_, _, let failure): try check(failure)
+    case .readState(_, _, _, let failure), .offload(_, _, let failure): try check(failure)
     case .read, .barrier, .mail: break
     }
   }

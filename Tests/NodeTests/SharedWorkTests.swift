@@ -26,7 +26,7 @@ import Wire
         return Response(body: [])
       }
       for _ in 0..<100 {
-        if case .read(_, let render) = responses.sharing(action, of: request, clock: { time }) {
+        if case .read(_, _, let render) = responses.sharing(action, of: request, clock: { time }) {
           _ = render(model)
         }
       }
@@ -54,7 +54,7 @@ import Wire
       return Response(body: [])
     }
     for _ in 0..<20 {
-      if case .read(_, let render) = responses.sharing(
+      if case .read(_, _, let render) = responses.sharing(
         action, of: request, .millisecond, clock: { 0 })
       {
         _ = render(model)
@@ -63,20 +63,37 @@ import Wire
     #expect(renderings.current == expected)
   }
 
+  @Test func `requests in steps end as soon as their response is shared`() throws {
+    let (responses, steps) = (SharedResponses(), Counter())
+    let model = try ReadModel(rows: RowTable(), appliedIndex: 0, stamp: 0)
+    @Sendable func read(steps left: Int) -> Action {
+      guard left > 0 else { return .respond(Response(body: [])) }
+      return .readState(
+        linearizable: false,
+        then: { _ in
+          steps.add()
+          return read(steps: left - 1)
+        }, failure: ServiceResponse.readFailed)
+    }
+    let request = WebSocketRequest(utf8(#"{"id":1,"method":"exchangeInfo"}"#))
+    var actions = (0..<20).map { _ in
+      responses.sharing(read(steps: 2), of: request, .millisecond, clock: { 0 })
+    }
+    for _ in 0..<2 {
+      actions = actions.map {
+        if case .readState(_, _, let then, _) = $0 { then(model) } else { $0 }
+      }
+    }
+    #expect(steps.current == 20 + 5)
+    #expect(actions.allSatisfy { if case .respond = $0 { true } else { false } })
+  }
+
   @Test func `the stream backlog is limited by size and age`() {
     var backlog = StreamBacklog<Void>()
     for time in 0..<Int64(100) { backlog.append((), bytes: 1 << 20, at: time) }
     #expect((backlog.start, backlog.end) == (36, 100))
     backlog.trim(before: 0, at: StreamBacklog<Void>.ageMax + 90)
     #expect(backlog.start == 90)
-  }
-
-  @Test func `public queries cannot displace signed ones, which wait for earlier entries`() {
-    var backlog = QueryBacklog()
-    while backlog.add(Query(ticket: 1, kind: .passage, isLinearizable: false, until: 0)) {}
-    _ = backlog.add(Query(ticket: 2, kind: .passage, isLinearizable: true, until: 0, index: 7))
-    let tickets = [6, 7].map { backlog.take(.account, upTo: $0)?.ticket }
-    #expect(tickets == [nil, 2])
   }
 
   @Test func `a long step is reported for 30 to 60 seconds`() {

@@ -21,6 +21,7 @@ extension RequestPipeline {
     case .readState(let next):
       let (key, time) = (caller.key.id, call.parameters.now)
       return .readState(
+        payer: .account(caller.account.id),
         then: { model in
           guard let now = model.catalog.directory.credential(key), now.isActive(at: time) else {
             return .respond(.error(.keyRejected))
@@ -32,7 +33,7 @@ extension RequestPipeline {
       let (key, time) = (caller.key.id, call.parameters.now)
       return Self.indexed(
         .read(
-          linearizable: linearizable,
+          linearizable: linearizable, payer: .account(caller.account.id),
           render: Self.catchingErrors { model in
             // The earlier check may have used a stale catalog. Check again after the read index, so
             // that a revoked key cannot read through a lagging node.
@@ -102,8 +103,8 @@ extension RequestPipeline {
 
   /// Adds the applied log index to a read's response.
   static func indexed(_ action: Action) -> Action {
-    guard case .read(let linearizable, let response) = action else { return action }
-    return .read(linearizable: linearizable) { model in
+    guard case .read(let linearizable, let payer, let response) = action else { return action }
+    return .read(linearizable: linearizable, payer: payer) { model in
       var response = response(model)
       response.index = model.appliedIndex
       return response

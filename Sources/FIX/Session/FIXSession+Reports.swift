@@ -162,7 +162,7 @@ extension FIXSession {
       let index = responses.awaitedIndex, index > published
     else { return }
     reports?.awaited = index
-    run(.progress, .read(linearizable: true) { _ in Response(body: []) })
+    run(.progress, .read(linearizable: true, payer: .nobody) { _ in Response(body: []) })
   }
 
   /// Releases the held answers, even if the read failed: late reports are better than no answer.

@@ -13,7 +13,7 @@ public enum Action: Sendable {
   case write(Request, renderer: WriteRenderer)
   /// Builds the response on the publisher thread. If `linearizable`, first waits for a read index
   /// obtained for this request.
-  case read(linearizable: Bool, render: @Sendable (ReadModel) -> Response)
+  case read(linearizable: Bool, payer: Payer = .client, render: @Sendable (ReadModel) -> Response)
   /// This node does not know the key. Waits for a read index and a publisher pass, then calls
   /// `handle` again with `isRetry`.
   case barrier
@@ -23,13 +23,26 @@ public enum Action: Sendable {
 
   /// Submits the command.
   case submit(Request, then: @Sendable (WriteOutcome) -> Action)
-  /// Reads replicated state on the publisher thread, after a new read index.
-  case readState(then: @Sendable (ReadModel) -> Action, failure: Response)
+  /// Reads replicated state on the publisher thread, after a new read index if `linearizable`. An account that pays
+  /// for it also pays for the reads that directly follow.
+  indirect case readState(
+    linearizable: Bool = true, payer: Payer = .client, then: @Sendable (ReadModel) -> Action,
+    failure: Response)
   /// Queues an email on the mail thread. `then` runs after the server replies if `isAwaited`, and
   /// otherwise immediately with an empty receipt.
   case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
   /// Runs `then` on a worker thread, because it is slow or may block.
   case offload(WorkQueue, then: @Sendable () -> Action, failure: Response)
+}
+
+/// The party whose share of the publisher's time a read uses.
+public enum Payer: Sendable {
+  /// The request's address, and the account of its connection, if any.
+  case client
+  /// The request's address and an authenticated account.
+  case account(AccountID)
+  /// Nobody, because the read does no work and the response to a write waits for it.
+  case nobody
 }
 
 /// A kind of slow work. Each has its own threads, so that one kind cannot delay another.
@@ -67,12 +80,14 @@ extension Action {
     switch self {
     case .respond(let response): .respond(change(response))
     case .write(let request, let render): .write(request) { change(render($0)) }
-    case .read(let linearizable, let result):
-      .read(linearizable: linearizable) { change(result($0)) }
+    case .read(let linearizable, let payer, let result):
+      .read(linearizable: linearizable, payer: payer) { change(result($0)) }
     case .barrier: .barrier
     case .submit(let request, let then): .submit(request) { then($0).mapResponse(change) }
-    case .readState(let then, let failure):
-      .readState(then: { then($0).mapResponse(change) }, failure: change(failure))
+    case .readState(let linearizable, let payer, let then, let failure):
+      .readState(
+        linearizable: linearizable, payer: payer, then: { then($0).mapResponse(change) },
+        failure: change(failure))
     case .mail(let mail, let isAwaited, let then):
       .mail(mail, isAwaited: isAwaited) { then($0).mapResponse(change) }
     case .offload(let queue, let then, let failure):
@@ -87,8 +102,10 @@ extension Action {
       (400..<500).contains(response.status) || response.status == 503 ? next(response) : self
     case .write, .read, .barrier: self
     case .submit(let request, let then): .submit(request) { then($0).onRejection(next) }
-    case .readState(let then, let failure):
-      .readState(then: { then($0).onRejection(next) }, failure: failure)
+    case .readState(let linearizable, let payer, let then, let failure):
+      .readState(
+        linearizable: linearizable, payer: payer, then: { then($0).onRejection(next) },
+        failure: failure)
     case .mail(let mail, let isAwaited, let then):
       .mail(mail, isAwaited: isAwaited) { then($0).onRejection(next) }
     case .offload(let queue, let then, let failure):

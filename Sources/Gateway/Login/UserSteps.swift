@@ -80,8 +80,11 @@ public struct UserSteps: Sendable {
   }
 
   /// Continues with `then` after a linearizable read.
-  public func readState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
+  public func readState(
+    payer: Payer = .client, _ then: @escaping @Sendable (ReadModel) throws -> Action
+  ) -> Action {
     .readState(
+      payer: payer,
       then: { model in
         do {
           return try then(model)

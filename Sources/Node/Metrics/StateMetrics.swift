@@ -11,11 +11,12 @@ final class StateMetrics: Sendable {
   let markets = Mutex(MarketMetrics())
   /// The volatility halts that have started while this node was serving.
   let halts = Counter()
+  let queries = QueryMetrics()
 
   /// Formats the figures for `/metrics`. `time` is cluster time.
   func text(at time: Int64) -> String {
     let name = "castle_volatility_halts_total"
-    return funds.withLock { $0 }.text(at: time) + markets.withLock { $0 }.text
+    return funds.withLock { $0 }.text(at: time) + markets.withLock { $0 }.text + queries.text
       + "# HELP \(name) Volatility halts that have started.\n# TYPE \(name) counter\n\(name) \(halts.current)\n"
   }
 }

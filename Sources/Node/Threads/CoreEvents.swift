@@ -22,6 +22,13 @@ import Schema
 import Synchronization
 import Wire
 
+/// The client whose share of the publisher's time a query uses.
+struct QuerySender: Sendable {
+  /// The address group, as for rate limits.
+  var address: String
+  var account: AccountID?
+}
+
 /// A read for the publisher to execute.
 struct Query: Sendable {
   enum Kind: Sendable {
@@ -42,6 +49,8 @@ struct Query: Sendable {
   var blocksMissed = 0
   /// The connection that waits for the result, if the query can be dropped when it closes.
   var client: ClientPresence?
+  /// `nil` for the queries of the node and of operators, which never wait behind those of clients.
+  var sender: QuerySender?
   /// Whether it is a later step of a long read.
   var isContinuation = false
   /// The last log index that the publisher had received before the query.

@@ -7,7 +7,7 @@
 //   * an entry reaches the store only after it is published, so a recovery can discard one that crashes this thread
 //   * while the store has no space, batches wait and queries that need them are rejected
 //   * a query that needs an archive block is rerun from the start once the block is fetched
-// Not here: query logic (Gateway), market data (Market).
+// Not here: query logic (Gateway), market data (Market), the order of queries (QueryBacklog).
 
 import Gateway
 import Glibc
@@ -242,23 +242,30 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     if let fault { shared.log.error("\(fault.description)") }
   }
 
-  /// Queues a query until the preceding batches are stored, or rejects it if the backlog is full.
+  /// Queues a query until the preceding batches are stored, or rejects it if the backlog has no room for it.
   private func queue(_ query: Query, _ outgoing: inout Outgoing) {
     var query = query
     query.index = dueIndex
     if backlog.add(query) { return }
+    shared.stateMetrics.queries.shed.add()
     outgoing.add(.response(query.ticket, ServiceResponse.overloaded))
   }
 
-  /// Executes the oldest queries of a class, at least one, until `end` on the monotonic clock.
+  /// Executes queries of a class, at least one, until `end` on the monotonic clock.
   private func execute(_ kind: QueryBacklog.Class, until end: Int64, _ outgoing: inout Outgoing) {
+    let (index, delayed) = (isPaused ? .max : model.appliedIndex, backlog.delayed)
     var now = SystemClock.monotonic()
-    while let query = backlog.take(kind, upTo: isPaused ? .max : model.appliedIndex) {
-      // The event loop has already reported the timeout to the client.
-      if query.until < now { continue }
-      if let delivery = execute(query) { outgoing.add(delivery) }
-      now = SystemClock.monotonic()
-      if now >= end { return }
+    var hasRun: Bool
+    repeat {
+      hasRun = backlog.run(kind, upTo: index) { query in
+        // After the deadline, the event loop has already reported the timeout to the client.
+        if query.until >= now, let delivery = execute(query) { outgoing.add(delivery) }
+        let start = exchange(&now, with: SystemClock.monotonic())
+        return now - start
+      }
+    } while hasRun && now < end
+    if backlog.delayed > delayed {
+      shared.stateMetrics.queries.delayed.add(backlog.delayed - delayed)
     }
   }
 

@@ -1,7 +1,7 @@
-// Queues the publisher's pending queries in classes, so that long queries do not delay short ones.
+// Queues the publisher's pending queries in classes, so that clients cannot delay the node's own.
 //
-// Invariant: queries of one class are executed in order.
-// Not here: executing queries, and the time that each class gets (PublisherThread).
+// Invariant: the node's queries of one class are executed in order.
+// Not here: the order among clients (FairQueue), executing queries and the time that each class gets (PublisherThread).
 
 import NIOCore
 
@@ -9,37 +9,40 @@ import NIOCore
 struct QueryBacklog {
   /// The classes, in the order in which they take turns.
   enum Class: Int, CaseIterable {
-    /// Depth, tickers and other public reads.
-    case marketData
-    /// Signed reads, such as balances, orders and history pages.
-    case account
-    /// The later steps of longer requests, such as the chunks of a statement.
-    case step
+    /// The queries without a sender: those that writes and authentication wait for, and those of operators.
+    case node
+    /// The later steps of such queries, such as the chunks of an operator's report.
+    case nodeStep
+    case client
   }
 
-  /// The limit of each class, so that public reads cannot displace signed ones.
+  /// The limit of each of the node's classes.
   private static let countMax = 16_384
 
-  private var queues = Class.allCases.map { _ in CircularBuffer<Query>() }
-  private var count = 0
+  private var own = [CircularBuffer<Query>(), CircularBuffer<Query>()]
+  private var clients = FairQueue()
 
-  var isEmpty: Bool { count == 0 }
+  var isEmpty: Bool { clients.count == 0 && own.allSatisfy(\.isEmpty) }
 
-  /// Adds a query. Returns `false` if its class is full.
+  /// The number of clients' queries that have let another client's later one go first.
+  var delayed: UInt64 { clients.delayed }
+
+  /// Adds a query. Returns `false` if there is no room for it.
   mutating func add(_ query: Query) -> Bool {
-    let kind: Class = query.isContinuation ? .step : query.isLinearizable ? .account : .marketData
-    guard queues[kind.rawValue].count < Self.countMax else { return false }
-    queues[kind.rawValue].append(query)
-    count += 1
+    if let sender = query.sender { return clients.add(query, from: sender) }
+    let kind: Class = query.isContinuation ? .nodeStep : .node
+    guard own[kind.rawValue].count < Self.countMax else { return false }
+    own[kind.rawValue].append(query)
     return true
   }
 
-  /// Removes and returns the oldest query of a class, unless it needs entries after `index`.
-  mutating func take(_ kind: Class, upTo index: UInt64) -> Query? {
-    guard queues[kind.rawValue].first?.index ?? 0 <= index,
-      let query = queues[kind.rawValue].popFirst()
-    else { return nil }
-    count -= 1
-    return query
+  /// Passes the next query of a class that needs no entries after `index` to `execute`, which returns the microseconds
+  /// that it took. Returns `false` if there is none.
+  mutating func run(_ kind: Class, upTo index: UInt64, _ execute: (Query) -> Int64) -> Bool {
+    guard kind != .client else { return clients.run(upTo: index, execute) }
+    guard own[kind.rawValue].first?.index ?? 0 <= index, let query = own[kind.rawValue].popFirst()
+    else { return false }
+    _ = execute(query)
+    return true
   }
 }

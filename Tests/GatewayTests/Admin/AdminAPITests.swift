@@ -94,7 +94,7 @@ private final class NoRows: RowReader {
     if case .submit(let request, let then) = action {
       return (request, { (try? response(then($0))) ?? Response(status: 0, body: []) })
     }
-    if case .readState(let then, _) = action {
+    if case .readState(_, _, let then, _) = action {
       return try write(then(ReadModel(rows: NoRows(), appliedIndex: 0, stamp: 0)))
     }
     guard case .write(let request, let render) = action else {

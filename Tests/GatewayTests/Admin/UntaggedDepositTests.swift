@@ -47,7 +47,7 @@ import Testing
     let search = UntaggedDeposit.scan().run { records, _ in
       .respond(Response(body: Array(records.map(\.id).joined().utf8)))
     }
-    guard case .readState(let step, _) = search else { throw Venue.Unexpected(reply: .done) }
+    guard case .readState(_, _, let step, _) = search else { throw Venue.Unexpected(reply: .done) }
     let rest = step(venue.model)
     try dismiss(600..<600 + count)
     #expect(venue.finish(rest).text == (0..<600 + count).reversed().map { "\($0)" }.joined())

@@ -138,7 +138,7 @@ import Testing
     let venue = try Self.venue()
     for path in ["/api/v3/account/commission", "/sapi/v1/asset/tradeFee", "/api/v3/account"] {
       let parameters = path == "/api/v3/account" ? "" : "symbol=BTCUSDT"
-      guard case .read(let linearizable, let response) = venue.action("GET", path, parameters)
+      guard case .read(let linearizable, _, let response) = venue.action("GET", path, parameters)
       else {
         Issue.record("\(path) is served from the cached catalog")
         continue

@@ -17,7 +17,7 @@ import Testing
       method: "GET", path: "/api/v3/\(path)", query: Array(query.utf8), timeUnit: timeUnit,
       address: ClientAddress("1.2.3.4"))
     let action = fixture.handle(request)
-    if case .read(let linearizable, _) = action { #expect(!linearizable) }
+    if case .read(let linearizable, _, _) = action { #expect(!linearizable) }
     let model = try RESTFixture().model(MarketScene.history)
     return try #require(action.result(from: model) ?? action.response)
   }

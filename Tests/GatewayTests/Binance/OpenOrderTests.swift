@@ -49,7 +49,7 @@ import Wire
 
   @Test func `a list of several steps shows the state at its last step`() throws {
     place(2_100)
-    guard case .readState(let step, _) = venue.action("GET", "/api/v3/openOrders") else {
+    guard case .readState(_, _, let step, _) = venue.action("GET", "/api/v3/openOrders") else {
       throw Venue.Unexpected(reply: .done)
     }
     let rest = step(venue.model)

@@ -47,7 +47,7 @@ import Testing
   ) throws -> Response? {
     var fixture = RESTFixture()
     let action = fixture.signed("GET", path, parameters, timeUnit: timeUnit)
-    if case .read(let linearizable, _) = action { #expect(linearizable) }
+    if case .read(let linearizable, _, _) = action { #expect(linearizable) }
     return action.result(from: try fixture.model(events)) ?? action.response
   }
 

@@ -196,7 +196,7 @@ struct APIConnection {
     switch action {
     case .respond(let response): "\(response.status) \(response.text)"
     case .readState: "true \(action.result(from: model)?.text ?? "")"
-    case .read(let linearizable, let response): "\(linearizable) \(response(model).text)"
+    case .read(let linearizable, _, let response): "\(linearizable) \(response(model).text)"
     // Mask generated ids, which differ for each request.
     case .write(let request, _):
       "\(request.command)".replacing(

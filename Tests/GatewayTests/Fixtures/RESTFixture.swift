@@ -166,8 +166,8 @@ extension Action {
   func result(from model: ReadModel) -> Response? {
     let next: Action
     switch self {
-    case .read(_, let response): return response(model)
-    case .readState(let then, _): next = then(model)
+    case .read(_, _, let response): return response(model)
+    case .readState(_, _, let then, _): next = then(model)
     case .offload(.longResponse, let then, _): next = then()
     default: return nil
     }
@@ -177,7 +177,7 @@ extension Action {
   /// Returns a function that runs a linearizable read, or `nil` for any other action.
   var linearizableRead: ((ReadModel) -> Response)? {
     switch self {
-    case .read(linearizable: true, _), .readState:
+    case .read(linearizable: true, _, _), .readState(linearizable: true, _, _, _):
       { result(from: $0) ?? Response(status: 0, body: []) }
     default: nil
     }

@@ -149,7 +149,7 @@ final class Venue {
     steps.append(action.kind)
     switch action {
     case .respond(let response): return response
-    case .read(_, let result): return measure(result)
+    case .read(_, _, let result): return measure(result)
     case .write(let request, let render):
       return render(.reply(apply(request), index: index, stamp: time))
     case .submit(let request, let then) where request.isLookup:
@@ -158,7 +158,7 @@ final class Venue {
       let outcome = WriteOutcome.reply(apply(request), index: index, stamp: time)
       afterNextSubmit.take()?(self)
       return finish(then(outcome))
-    case .readState(let then, _): return finish(measure(then))
+    case .readState(_, _, let then, _): return finish(measure(then))
     case .offload(_, let then, _): return finish(then())
     case .mail(let mail, _, let then):
       mails.append(mail)

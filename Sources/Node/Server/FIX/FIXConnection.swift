@@ -192,6 +192,10 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     runner.run(action, slot, on: loop) { [self] in update { $0.retryLogon() } }
   }
 
+  func sender(of number: UInt64) -> QuerySender? {
+    QuerySender(address: session.address.group, account: account)
+  }
+
   private var metadata: Logger.Metadata {
     var metadata: Logger.Metadata = ["address": "\(session.address.ip?.description ?? "-")"]
     metadata["account"] = account.map { "\($0.value)" }

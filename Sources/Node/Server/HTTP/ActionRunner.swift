@@ -21,10 +21,10 @@ struct ActionRunner: Sendable {
     switch action {
     case .respond(let response): slot.send(response)
     case .write(let command, let renderer): write(command, renderer, slot, on: loop)
-    case .read(let linearizable, let render):
-      startRead(render, linearizable, .read(slot), slot, on: loop)
+    case .read(let linearizable, let payer, let render):
+      startRead(render, linearizable, payer, .read(slot), slot, on: loop)
     case .barrier:
-      startRead(nil, true, .barrier(slot, retry), slot, on: loop)
+      startRead(nil, true, .nobody, .barrier(slot, retry), slot, on: loop)
     case .submit, .readState, .mail, .offload:
       runStep(action, slot, on: loop, retry: retry)
     }
@@ -44,8 +44,10 @@ struct ActionRunner: Sendable {
   }
 
   /// Runs one step of a multi-step action, then the action that it yields.
+  ///
+  /// - Parameter earlier: the payer of the read that directly precedes the step, if one does.
   private func runStep(
-    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, followsRead: Bool = false,
+    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, earlier: Payer? = nil,
     retry: @escaping () -> Void
   ) {
     let resume: (Action) -> Void = { [unowned loop] next in
@@ -60,18 +62,20 @@ struct ActionRunner: Sendable {
       }
       metrics.submitted.add()
       loop.submit(command, ticket: ticket, to: queues.core)
-    case .readState(let then, let failure):
+    case .readState(let linearizable, let named, let then, let failure):
+      let payer = if case .client = named { earlier ?? named } else { named }
       let resumeRead: (Action) -> Void = { [unowned loop] next in
         guard case .readState = next else { return resume(next) }
-        runStep(next, slot, on: loop, followsRead: true, retry: retry)
+        runStep(next, slot, on: loop, earlier: payer, retry: retry)
       }
       let waiting = LoopState.Waiting.step(slot, resumeRead, failure: failure)
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
       let query = Query(
-        ticket: ticket, kind: .next(then), isLinearizable: true,
+        ticket: ticket, kind: .next(then), isLinearizable: linearizable,
         until: SystemClock.monotonic() + LoopState.requestTimeout,
-        client: slot.connection.presence(for: slot.number), isContinuation: followsRead)
-      loop.offer(.read(query), to: queues.core)
+        client: slot.connection.presence(for: slot.number), sender: slot.sender(for: payer),
+        isContinuation: earlier != nil)
+      send(query, on: loop)
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mails.lost.add() }
       resume(then(MailReceipt()))
@@ -131,7 +135,7 @@ struct ActionRunner: Sendable {
   }
 
   private func startRead(
-    _ render: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool,
+    _ render: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool, _ payer: Payer,
     _ waiting: LoopState.Waiting, _ slot: ResponseSlot, on loop: LoopState
   ) {
     guard let ticket = loop.issue(waiting) else { return slot.send(ServiceResponse.overloaded) }
@@ -140,11 +144,26 @@ struct ActionRunner: Sendable {
       ticket: ticket, kind: render.map { .response($0) } ?? .passage,
       isLinearizable: linearizable, until: until,
       // A barrier may precede a write.
-      client: render == nil ? nil : slot.connection.presence(for: slot.number)
-    )
-    if linearizable { return loop.offer(.read(query), to: queues.core) }
+      client: render == nil ? nil : slot.connection.presence(for: slot.number),
+      sender: slot.sender(for: payer))
+    send(query, on: loop)
+  }
+
+  private func send(_ query: Query, on loop: LoopState) {
+    if query.isLinearizable { return loop.offer(.read(query), to: queues.core) }
     if !queues.publisher.offer(.query(query)) {
-      loop.completeUnqueued(.response(ticket, ServiceResponse.overloaded))
+      loop.completeUnqueued(.response(query.ticket, ServiceResponse.overloaded))
+    }
+  }
+}
+
+extension ResponseSlot {
+  fileprivate func sender(for payer: Payer) -> QuerySender? {
+    switch payer {
+    case .nobody: nil
+    case .client: connection.sender(of: number)
+    case .account(let account):
+      connection.sender(of: number).map { QuerySender(address: $0.address, account: account) }
     }
   }
 }

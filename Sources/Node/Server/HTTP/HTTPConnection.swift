@@ -303,6 +303,12 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     return slots[offset: Int(number - firstSlot)].headers == nil ? nil : presence
   }
 
+  func sender(of number: UInt64) -> QuerySender? {
+    guard permit != nil else { return nil }
+    let client = isPending(number) ? slots[offset: Int(number - firstSlot)].sender : address
+    return QuerySender(address: client.group)
+  }
+
   func setRequestID(_ number: UInt64, _ request: RequestID) {
     guard isPending(number) else { return }
     slots[offset: Int(number - firstSlot)].record?.request = request

@@ -16,11 +16,14 @@ protocol ResponseSink: AnyObject {
   func setRequestID(_ number: UInt64, _ request: RequestID)
   /// Returns the client's presence, if request `number` needs no further work once the client is gone.
   func presence(for number: UInt64) -> ClientPresence?
+  /// Returns the client that sent request `number`, or `nil` for an operator or the node itself.
+  func sender(of number: UInt64) -> QuerySender?
 }
 
 extension ResponseSink {
   func setRequestID(_ number: UInt64, _ request: RequestID) {}
   func presence(for number: UInt64) -> ClientPresence? { nil }
+  func sender(of number: UInt64) -> QuerySender? { nil }
 }
 
 /// Tells other threads that a connection has closed.

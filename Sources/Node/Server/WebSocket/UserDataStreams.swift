@@ -143,7 +143,9 @@ final class UserDataStreams {
     else { return }
     listeners[number]?.isPagePending = true
     let slot = ResponseSlot(connection: connection, number: Self.firstPage + UInt64(number))
-    let page = Action.read(linearizable: true, render: listener.subscription.nextPage)
+    let page = Action.read(
+      linearizable: true, payer: .account(listener.subscription.account),
+      render: listener.subscription.nextPage)
     runner.run(page, slot, on: connection.loop) {}
   }
 

@@ -246,6 +246,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   /// No write over a WebSocket depends on a query.
   func presence(for number: UInt64) -> ClientPresence? { presence }
+  func sender(of number: UInt64) -> QuerySender? { QuerySender(address: address) }
 
   /// Sends a text message.
   func send(_ text: [UInt8]) { write(.text, text) }
