@@ -6,6 +6,18 @@ import Wire
 
 @testable import Market
 
+extension ReadModel {
+  func orders(_ account: AccountID, _ filter: HistoryFilter, status: OrderStatus? = nil) throws
+    -> HistoryPage<OrderView>
+  {
+    try page(HistoryPageReader(ordersOf: account, filter, status: status))
+  }
+
+  func trades(_ account: AccountID, _ filter: HistoryFilter) throws -> HistoryPage<AccountTrade> {
+    try page(HistoryPageReader(tradesOf: account, filter))
+  }
+}
+
 @Suite struct HistoryPagesTests {
   private static let account = AccountID(1001)
 

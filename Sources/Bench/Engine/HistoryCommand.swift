@@ -240,7 +240,7 @@ private struct HistoryRun {
     let since = try time {
       _ = try model.allOrders($0, SymbolID(1), fromID: nil, start: middle, end: nil, limit: 500)
     }
-    let page = try time { _ = try model.orders($0, filter) }
+    let page = try time { _ = try model.page(HistoryPageReader(ordersOf: $0, filter, status: nil)) }
 
     let figures = [("newest", newest), ("since", since), ("page", page)].map { name, cost in
       "\"\(name)Microseconds\":\(cost.microseconds),\"\(name)Fetches\":\(cost.fetches)"

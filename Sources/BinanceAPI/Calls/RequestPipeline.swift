@@ -212,7 +212,8 @@ struct RequestPipeline: Sendable {
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, render: Self.catchingErrors(response)))
     case .readProof(let response): return readProof(response)
-    case .write, .order, .readState, .steps: throw .unexpected
+    case .steps(let action): return Self.indexed(action)
+    case .write, .order, .readState: throw .unexpected
     }
   }
 }

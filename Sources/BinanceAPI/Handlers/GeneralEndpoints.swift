@@ -40,7 +40,18 @@ enum GeneralEndpoints {
     case symbols([SymbolID])
     case status(SymbolStatus)
     case none
+
+    func symbols(in catalog: Catalog) -> [SymbolInfo] {
+      switch self {
+      case .all: catalog.symbols
+      case .symbols(let ids): ids.compactMap { catalog.symbol($0) }
+      case .status(let status): catalog.symbols.filter { $0.publishedStatus == status }
+      case .none: []
+      }
+    }
   }
+
+  private static let symbolsPerStep = 500
 
   static func exchangeInfo(_ parameters: Parameters, _ catalog: Catalog, _ gateway: GatewaySettings)
     throws(APIError) -> HandlerResult
@@ -49,34 +60,31 @@ enum GeneralEndpoints {
     let withSets = try parameters.flag("showPermissionSets") ?? true
     let unit = parameters.timeUnit
     let now = parameters.now
-    return .read(linearizable: false) { model in
-      let catalog = model.catalog
-      let settings = try model.settings()
-      let symbols =
-        switch selection {
-        case .all: catalog.symbols
-        case .symbols(let ids): ids.compactMap { catalog.symbol($0) }
-        case .status(let status):
-          catalog.symbols.filter { $0.publishedStatus == status }
-        case .none: [SymbolInfo]()
+    let list = PublicList<SymbolInfo>(
+      itemsPerStep: symbolsPerStep, itemBytes: 1536, items: { selection.symbols(in: $0.catalog) },
+      write: { symbols, model, json in
+        let disabled = try model.settings().disabledFeatures
+        for symbol in symbols {
+          SymbolJSON(symbol, model.catalog, disabled: disabled)
+            .write(permissionSets: withSets, unit, into: &json)
         }
-      return .json(capacity: 1024 + 1536 * symbols.count) {
-        $0.object {
-          $0.field("timezone", "UTC")
-          $0.time("serverTime", now, unit)
-          writeLimits(gateway, into: &$0)
-          $0.key("exchangeFilters")
-          $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
-          $0.key("symbols")
-          $0.array { json in
-            for symbol in symbols {
-              SymbolJSON(symbol, catalog, disabled: settings.disabledFeatures)
-                .write(permissionSets: withSets, unit, into: &json)
-            }
+      },
+      respond: { symbols, model in
+        let settings = try model.settings()
+        return .json(capacity: 1024 + symbols.count) {
+          $0.object {
+            $0.field("timezone", "UTC")
+            $0.time("serverTime", now, unit)
+            writeLimits(gateway, into: &$0)
+            $0.key("exchangeFilters")
+            $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
+            $0.key("symbols")
+            $0.raw(symbols)
           }
         }
-      }
-    }
+      })
+    let count = if case .symbols(let ids) = selection { ids.count } else { catalog.symbols.count }
+    return .steps(list.action(expecting: count))
   }
 
   private static func selection(_ parameters: Parameters, _ catalog: Catalog) throws(APIError)

@@ -26,7 +26,7 @@ enum HandlerResult: Sendable {
   case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
   /// Reads the state, then continues with the returned result.
   case readState(@Sendable (ReadModel) throws -> HandlerResult)
-  /// Continues a long read whose first step was `readState`.
+  /// Continues a long read whose first step was `readState`, or starts a public one.
   case steps(Action)
   /// Reads the proof of liabilities, which is `nil` if none is published.
   case readProof(@Sendable (ProofFile?) throws -> Response)

@@ -19,12 +19,13 @@ enum HistoryQueries {
     let filter = try filter(parameters, catalog)
     let status = try word("status", parameters) { OrderStatus(text: $0) }
     let (account, unit) = (caller.account.id, parameters.timeUnit)
-    return .read(linearizable: true) { model in
-      let page = try model.orders(account, filter, status: status)
-      return respond("orders", page, size: 640) { order, json in
-        guard let symbol = model.catalog.symbol(order.symbol) else { return }
-        OrderJSON(symbol, model.catalog, unit).queried(order, into: &json)
-      }
+    return .inSteps(HistoryPageReader(ordersOf: account, filter, status: status)) { reader, model in
+      guard let page = try reader.read(model) else { return nil }
+      return .respond(
+        respond("orders", page, size: 640) { order, json in
+          guard let symbol = model.catalog.symbol(order.symbol) else { return }
+          OrderJSON(symbol, model.catalog, unit).queried(order, into: &json)
+        })
     }
   }
 
@@ -34,13 +35,14 @@ enum HistoryQueries {
   ) throws(APIError) -> HandlerResult {
     let filter = try filter(parameters, catalog)
     let (account, unit) = (caller.account.id, parameters.timeUnit)
-    return .read(linearizable: true) { model in
-      let page = try model.trades(account, filter)
-      return respond("trades", page, size: 320) { trade, json in
-        guard let symbol = model.catalog.symbol(trade.symbol) else { return }
-        let asset = model.catalog.asset(trade.commissionAsset)
-        OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
-      }
+    return .inSteps(HistoryPageReader(tradesOf: account, filter)) { reader, model in
+      guard let page = try reader.read(model) else { return nil }
+      return .respond(
+        respond("trades", page, size: 320) { trade, json in
+          guard let symbol = model.catalog.symbol(trade.symbol) else { return }
+          let asset = model.catalog.asset(trade.commissionAsset)
+          OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
+        })
     }
   }
 

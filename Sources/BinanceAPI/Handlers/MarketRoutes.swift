@@ -126,18 +126,19 @@ enum MarketRoutes {
     let quote = catalog.quoteScale(symbol)
     let unit = parameters.timeUnit
     let now = parameters.now
-    return read { model in
-      let candles = try model.klines(
-        symbol.id, interval, start: start, end: end, offset: offset, limit: limit, now: now)
-      return .json(capacity: 16 + 200 * candles.count) {
-        $0.array {
-          for candle in candles {
-            let closeTime = interval.end(of: candle.openTime, offset: offset) - 1
-            $0.candle(candle, closeTime: closeTime, base: base, quote: quote, unit)
-          }
+    return PublicList<Int64>(
+      itemsPerStep: StepCost.step / interval.costPerCandle(offset: offset), itemBytes: 200,
+      items: {
+        try $0.klinePeriods(
+          symbol.id, interval, start: start, end: end, offset: offset, limit: limit, now: now)
+      },
+      write: { periods, model, json in
+        for candle in try model.klines(symbol.id, interval, offset: offset, periods: periods) {
+          let closeTime = interval.end(of: candle.openTime, offset: offset) - 1
+          json.candle(candle, closeTime: closeTime, base: base, quote: quote, unit)
         }
       }
-    }
+    ).action(expecting: limit)
   }
 
   /// Parses `timeZone` (-12:00 to +14:00; sign and minutes optional) as microseconds east of UTC.

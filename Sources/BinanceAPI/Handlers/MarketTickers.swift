@@ -23,7 +23,7 @@ enum MarketTickers {
     let isMini = try isMini(parameters)
     let unit = parameters.timeUnit
     let now = parameters.now
-    return respond(selection, capacity: 640) { symbol, model, json in
+    return respond(selection, catalog, cost: 4, capacity: 640) { symbol, model, json in
       guard let ticker = model.ticker24(symbol.id, now: now) else { return }
       json.object { ticker.write(symbol, model.catalog, isMini ? .mini : .full, unit, into: &$0) }
     }
@@ -79,7 +79,8 @@ enum MarketTickers {
     let fields: TickerStatistics.Fields = try isMini(parameters) ? .mini : .span
     let unit = parameters.timeUnit
     let now = parameters.now
-    return respond(selection, capacity: 480) { symbol, model, json in
+    return respond(selection, catalog, cost: StepCost.search, capacity: 480) {
+      symbol, model, json in
       guard var ticker = try model.statistics(symbol.id, since: since, now: now) else { return }
       if let end { ticker.closeTime = end }
       json.object { ticker.write(symbol, model.catalog, fields, unit, into: &$0) }
@@ -87,7 +88,8 @@ enum MarketTickers {
   }
 
   static func prices(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
-    respond(try select(parameters, catalog), capacity: 64) { symbol, model, json in
+    respond(try select(parameters, catalog), catalog, cost: 1, capacity: 64) {
+      symbol, model, json in
       let quote = model.catalog.quoteScale(symbol)
       json.object {
         $0.field("symbol", symbol.name)
@@ -97,7 +99,8 @@ enum MarketTickers {
   }
 
   static func books(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
-    respond(try select(parameters, catalog), capacity: 160) { symbol, model, json in
+    respond(try select(parameters, catalog), catalog, cost: 1, capacity: 160) {
+      symbol, model, json in
       guard let top = model.bookTicker(symbol.id) else { return }
       let base = model.catalog.baseScale(symbol)
       let quote = model.catalog.quoteScale(symbol)
@@ -124,33 +127,34 @@ enum MarketTickers {
     return .some(symbols, status)
   }
 
+  /// - Parameter cost: the work for one symbol, in the units of `StepCost`.
   private static func respond(
-    _ selection: Selection, capacity: Int,
+    _ selection: Selection, _ catalog: Catalog, cost: Int, capacity: Int,
     _ write: @escaping @Sendable (SymbolInfo, ReadModel, inout JSONWriter) throws -> Void
   ) -> Action {
-    MarketRoutes.read { model in
-      let symbols: [SymbolInfo]
-      let wanted: SymbolStatus?
-      switch selection {
-      case .one(let symbol):
+    let listed: [SymbolInfo]?
+    let wanted: SymbolStatus?
+    switch selection {
+    case .one(let symbol):
+      return MarketRoutes.read { model in
         var json = JSONWriter(capacity: capacity)
         try write(symbol, model, &json)
         return Response(body: json.bytes)
-      case .some(let list, let status): (symbols, wanted) = (list, status)
-      case .all(let status): (symbols, wanted) = (model.catalog.symbols, status)
       }
-      var json = JSONWriter(capacity: 16 + capacity * symbols.count)
-      try json.array {
+    case .some(let list, let status): (listed, wanted) = (list, status)
+    case .all(let status): (listed, wanted) = (nil, status)
+    }
+    return PublicList<SymbolInfo>(
+      itemsPerStep: StepCost.step / cost, itemBytes: capacity,
+      items: { listed ?? $0.catalog.symbols },
+      write: { symbols, model, json in
         for symbol in symbols {
           // The status may have changed since the request was read.
           let now = model.catalog.symbol(symbol.id) ?? symbol
-          if wanted == nil || wanted == now.publishedStatus {
-            try write(now, model, &$0)
-          }
+          if wanted == nil || wanted == now.publishedStatus { try write(now, model, &json) }
         }
       }
-      return Response(body: json.bytes)
-    }
+    ).action(expecting: (listed ?? catalog.symbols).count)
   }
 }
 

@@ -38,24 +38,14 @@ struct CandleParts {
     }
   }
 
-  /// The finest interval in use. Its candles cover every trade.
-  var finest: Interval { steps[steps.count - 1].interval }
-
-  /// The open time of the earliest candle; `nil` if the symbol has never traded.
-  var start: Int64? {
-    let since = steps[steps.count - 1].since
-    return since == Int64.max ? nil : since
-  }
-
   /// Returns the stored candles that make up the requested periods, in time order. `cuts` lists the
   /// period boundaries in ascending order, from the first start to the last end.
   ///
-  /// - Complexity: O(stored candles read), plus one scan per cut for each finer interval it needs.
+  /// - Complexity: O(stored candles read), plus one scan for each finer interval at each cut that has trades nearby.
   func read(cuts: [Int64]) throws -> [Candle] {
     guard let from = cuts.first, let upTo = cuts.last else { return [] }
     var parts: [Candle] = []
     try read(steps[...], from: from, upTo: upTo, cuts: cuts[...], into: &parts)
-    if steps.count > 1 { parts.sort { $0.openTime < $1.openTime } }
     return parts
   }
 
@@ -72,16 +62,18 @@ struct CandleParts {
     let known = min(max(from, step.since), upTo)
     try read(finer, from: from, upTo: known, cuts: cuts, into: &parts)
     guard known < upTo else { return }
-    // If a cut falls inside one of this step's periods, read that period from finer candles.
-    var split: Set<Int64> = []
-    for at in cuts.indices where cuts[at] >= known && cuts[at] <= upTo {
-      let start = step.interval.start(of: cuts[at])
-      guard start != cuts[at], split.insert(start).inserted else { continue }
-      try read(
-        finer, from: max(known, start), upTo: min(upTo, start + step.length), cuts: cuts[at...at],
-        into: &parts)
+    let stored = try CandleRows.read(
+      rows, symbol, step.interval, from: step.interval.start(of: known), upTo: upTo)
+    // Only periods with trades have a row, so the others need no search for finer candles.
+    for candle in stored {
+      let (start, end) = (candle.openTime, candle.openTime + step.length)
+      let at = cuts.partitionPoint { $0 <= start }
+      guard at < cuts.endIndex, cuts[at] < end else {
+        parts.append(candle)
+        continue
+      }
+      // A cut falls inside this period, so read it from finer candles.
+      try read(finer, from: max(known, start), upTo: min(upTo, end), cuts: cuts, into: &parts)
     }
-    let whole = try CandleRows.read(rows, symbol, step.interval, from: known, upTo: upTo)
-    parts += split.isEmpty ? whole : whole.filter { !split.contains($0.openTime) }
   }
 }

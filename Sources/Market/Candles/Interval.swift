@@ -93,11 +93,20 @@ public enum Interval: UInt8, Sendable, CaseIterable {
   /// the previous one leaves, and the last covers every trade.
   func ladder(offset: Int64) -> [Interval] {
     let base = base(offset: offset)
-    let finest: Interval = self == .second1 ? .second1 : .minute1
     let top = partsOf(base) <= Self.partsMax ? base : coarser(than: base)
     return Self.bases.reversed().filter {
       $0.rawValue <= top.rawValue && $0.rawValue >= finest.rawValue
     }
+  }
+
+  /// The finest stored interval from which this one is built. Its candles cover every trade.
+  var finest: Interval { self == .second1 ? .second1 : .minute1 }
+
+  /// Estimates the work of reading one candle of this interval, in the units of `StepCost`.
+  package func costPerCandle(offset: Int64) -> Int {
+    let base = base(offset: offset)
+    let seeks = ladder(offset: offset).count { $0.rawValue > base.rawValue }
+    return rowsPerCandle(offset: offset) + seeks * StepCost.seek
   }
 
   /// Estimates the number of stored candles read per candle of this interval.

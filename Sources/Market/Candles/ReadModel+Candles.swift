@@ -17,9 +17,19 @@ extension ReadModel {
     _ symbol: SymbolID, _ interval: Interval, start: Int64?, end: Int64?, offset: Int64 = 0,
     limit: Int, now: Int64
   ) throws -> [Candle] {
-    guard limit > 0 else { return [] }
-    let parts = try CandleParts(rows, symbol, interval, offset: offset)
-    guard let oldest = parts.start else { return [] }
+    let periods = try klinePeriods(
+      symbol, interval, start: start, end: end, offset: offset, limit: limit, now: now)
+    return try klines(symbol, interval, offset: offset, periods: periods[...])
+  }
+
+  /// Returns the open times of the candles that `klines` selects. It needs one seek.
+  package func klinePeriods(
+    _ symbol: SymbolID, _ interval: Interval, start: Int64?, end: Int64?, offset: Int64,
+    limit: Int, now: Int64
+  ) throws -> [Int64] {
+    guard limit > 0,
+      let oldest = try CandleRows.first(rows, symbol, interval.finest, from: 0)?.openTime
+    else { return [] }
     let earliest = interval.start(of: oldest, offset: offset)
     let closedAt =
       lastPrice(symbol) == nil ? market.symbol(symbol)?.recent.last?.time : nil
@@ -36,14 +46,19 @@ extension ReadModel {
       }
     }
     guard first <= last, first >= earliest else { return [] }
-    var cuts = [first]
-    var open = first
-    while open <= last, cuts.count <= limit {
-      open = interval.end(of: open, offset: offset)
-      cuts.append(open)
-    }
-    let before = try CandleRows.last(rows, symbol, parts.finest, before: first)
-    return Self.candles(cuts, try parts.read(cuts: cuts), price: before?.close ?? 0)
+    let periods = sequence(first: first) { interval.end(of: $0, offset: offset) }
+    return Array(periods.prefix(limit).prefix { $0 <= last })
+  }
+
+  /// Returns the candles with these consecutive open times.
+  package func klines(
+    _ symbol: SymbolID, _ interval: Interval, offset: Int64, periods: ArraySlice<Int64>
+  ) throws -> [Candle] {
+    guard let first = periods.first, let last = periods.last else { return [] }
+    let cuts = Array(periods) + [interval.end(of: last, offset: offset)]
+    let parts = try CandleParts(rows, symbol, interval, offset: offset).read(cuts: cuts)
+    let before = try CandleRows.last(rows, symbol, interval.finest, before: first)
+    return Self.candles(cuts, parts, price: before?.close ?? 0)
   }
 
   /// Returns the candle that opened at `openTime`, flat if it had no trades. Returns `nil` if the

@@ -36,19 +36,22 @@ public struct StatementReader: Sendable {
   }
 
   private enum Phase {
-    case seeking, opening, listing, closing, done
+    case finding, seeking, opening, listing, closing, done
   }
 
   /// A page ends at the first change of time after this many lines.
   public static let linesMax = 5_000
-  /// The work of one step, in which a summed trade counts as 1. A step takes about 5 ms, including the rendering.
-  private static let stepCost = 4_000
-  private static let (lineCost, lookupCost, searchCost) = (4, 10, 200)
+  /// The work of rendering a line, in the units of `StepCost`.
+  private static let lineCost = 4
 
   private let (from, to): (Int64, Int64)
   private let start: Int64
   private var converter: StatementLines
-  private var phase = Phase.seeking
+  private var phase = Phase.finding
+  /// The last entry that `balances` reflects.
+  private let snapshot: (index: UInt64, stamp: Int64)
+  /// The ranges of keys that may have further series, the next one last.
+  private var unfound: [(from: [UInt8], upTo: [UInt8])]
   private var series: [Series] = []
   /// The numbers of series that are positioned, and that are summed.
   private var (positioned, summed) = (0, 0)
@@ -70,41 +73,34 @@ public struct StatementReader: Sendable {
 
   /// Prepares a page of the period `from..<to`, in microseconds. `start` is `from` for the first page, and the previous
   /// page's `next` after that.
-  ///
-  /// - Complexity: one seek for each symbol on which the account has traded.
   public init(of account: AccountID, from: Int64, to: Int64, start: Int64, _ model: ReadModel)
     throws
   {
     (self.from, self.to) = (from, to)
     self.start = start
     converter = StatementLines(account: account)
+    snapshot = (model.appliedIndex, model.stamp)
+    unfound = [
+      MarketRows.transferPrefix, MarketRows.accountTradePrefix, MarketRows.preventedPrefix,
+    ].map {
+      let all = MarketRows.key($0, account).bytes
+      return (all, RowKey.after(all))
+    }
     for balance in try model.balances(account) {
       balances[balance.asset] = balance.free + balance.locked
     }
-    for kind in [
-      MarketRows.preventedPrefix, MarketRows.accountTradePrefix, MarketRows.transferPrefix,
-    ] {
-      let all = MarketRows.key(kind, account).bytes
-      var end = RowKey.after(all)
-      while end != all,
-        let last = try model.rows.collect(
-          from: all, upTo: end, reverse: true, limit: 1, { key, _ in key }
-        ).first
-      {
-        end = HistoryRecord.series(of: last)
-        series.append(Series(prefix: end, end: last + [0]))
-      }
-    }
-    series.reverse()
+    budget = StepCost.step / 2
+    try find(model)
   }
 
   /// Returns the next lines in time order, which may be none. Call it until `isDone`. After an error, repeat the call
   /// on an earlier copy of the reader.
   public mutating func read(_ model: ReadModel) throws -> [Statement.Line] {
     var lines: [Statement.Line] = []
-    budget = Self.stepCost
+    budget = StepCost.step
     while budget > 0 {
       switch phase {
+      case .finding: try find(model)
       case .seeking where positioned < series.count: try seek(model)
       case .seeking: phase = hasBalances && start == from ? .opening : .listing
       case .opening where summed < series.count, .closing where summed < series.count:
@@ -119,15 +115,56 @@ public struct StatementReader: Sendable {
     return lines
   }
 
+  /// Finds further series, and where each ended at the snapshot.
+  private mutating func find(_ model: ReadModel) throws {
+    if model.appliedIndex > snapshot.index,
+      try model.events(from: snapshot.index + 1, of: converter.account, limit: 1).first?.stamp
+        == snapshot.stamp
+    {
+      // Times cannot separate that entry's rows from those of the snapshot, so take a new one.
+      let hadBalances = hasBalances
+      self = try Self(of: converter.account, from: from, to: to, start: start, model)
+      (hasBalances, budget) = (hadBalances, 0)
+      return
+    }
+    while budget > 0, let range = unfound.popLast() {
+      budget -= StepCost.seek
+      guard
+        let last = try model.rows.collect(
+          from: range.from, upTo: range.upTo, reverse: true, limit: 1,
+          { key, value in (key: key, value: value) }
+        ).first
+      else { continue }
+      let prefix = HistoryRecord.series(of: last.key)
+      if prefix != range.from { unfound.append((range.from, prefix)) }
+      var end = last.key + [0]
+      if model.stamp > snapshot.stamp,
+        try HistoryRecord(key: last.key, value: last.value).time > snapshot.stamp
+      {
+        end = try firstKey(in: prefix, atOrAfter: snapshot.stamp + 1, model)
+      }
+      series.append(Series(prefix: prefix, end: end))
+    }
+    guard unfound.isEmpty else { return }
+    series.reverse()
+    phase = .seeking
+  }
+
+  private mutating func firstKey(in prefix: [UInt8], atOrAfter time: Int64, _ model: ReadModel)
+    throws -> [UInt8]
+  {
+    budget -= StepCost.search
+    let window = HistoryWindow(
+      rows: model.rows, prefix: prefix, decode: HistoryRecord.init, time: { $0.time })
+    return window.key(try window.first(atOrAfter: time))
+  }
+
   /// Finds the page's first row in the next series.
   private mutating func seek(_ model: ReadModel) throws {
     let prefix = series[positioned].prefix
     let known = model.bookmarks.last { $0.account == converter.account && $0.start == start }?.keys[
       prefix]
-    let window = HistoryWindow(
-      rows: model.rows, prefix: prefix, decode: HistoryRecord.init, time: { $0.time })
-    let first = try known ?? window.key(window.first(atOrAfter: start))
-    if known == nil { budget -= Self.searchCost }
+    let first = try known ?? firstKey(in: prefix, atOrAfter: start, model)
     (series[positioned].unsummed, series[positioned].unread) = (first, first)
     try addHead(of: positioned, model)
     positioned += 1
@@ -155,8 +192,8 @@ public struct StatementReader: Sendable {
     }
     // The other kinds of rows each need further lookups.
     budget -=
-      Self.lookupCost + rows.count
-      * (from[0] == MarketRows.accountTradePrefix ? 1 : Self.lookupCost)
+      StepCost.seek + rows.count
+      * (from[0] == MarketRows.accountTradePrefix ? 1 : StepCost.seek)
     return rows
   }
 
