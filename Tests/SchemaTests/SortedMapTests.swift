@@ -1,9 +1,8 @@
 // SortedMapTests: compares the map with a sorted dictionary.
 
+import Schema
 import Testing
 import Wire
-
-@testable import Market
 
 @Suite struct SortedMapTests {
   @Test(arguments: 1...3 as ClosedRange<UInt64>)

@@ -6,26 +6,32 @@
 import Wire
 
 /// Values in ascending order of their keys.
-struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
-  typealias Element = (key: Key, value: Value)
+@usableFromInline
+package struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
+  @usableFromInline package typealias Element = (key: Key, value: Value)
 
-  private static var blockMax: Int { 256 }
+  @inlinable static var blockMax: Int { 256 }
 
-  private var blocks: [[Element]] = []
+  @usableFromInline var blocks: [[Element]] = []
   /// The lower bound of the keys in each block after the first.
-  private var bounds: [Key] = []
-  private(set) var count = 0
+  @usableFromInline var bounds: [Key] = []
+  @usableFromInline var size = 0
 
-  var first: Element? { blocks.first?.first }
-  var last: Element? { blocks.last?.last }
-  var descending: some Sequence<Element> { blocks.reversed().lazy.flatMap { $0.reversed() } }
+  @inlinable package init() {}
 
-  subscript(key: Key) -> Value? {
+  @inlinable package var count: Int { size }
+  @inlinable package var first: Element? { blocks.first?.first }
+  @inlinable package var last: Element? { blocks.last?.last }
+  @inlinable package var descending: some Sequence<Element> {
+    blocks.reversed().lazy.flatMap { $0.reversed() }
+  }
+
+  @inlinable package subscript(key: Key) -> Value? {
     let (block, offset, isFound) = find(key)
     return isFound ? blocks[block][offset].value : nil
   }
 
-  mutating func set(_ key: Key, _ value: Value) {
+  @inlinable package mutating func set(_ key: Key, _ value: Value) {
     let (block, offset, isFound) = find(key)
     guard !isFound else {
       blocks[block][offset].value = value
@@ -33,21 +39,21 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     }
     if blocks.isEmpty { blocks.append([]) }
     blocks[block].insert((key, value), at: offset)
-    count += 1
+    size += 1
     if blocks[block].count > Self.blockMax { split(block) }
   }
 
-  @discardableResult mutating func remove(_ key: Key) -> Value? {
+  @inlinable @discardableResult package mutating func remove(_ key: Key) -> Value? {
     let (block, offset, isFound) = find(key)
     guard isFound else { return nil }
-    count -= 1
+    size -= 1
     let old = blocks[block].remove(at: offset).value
     if !bounds.isEmpty, blocks[block].count < Self.blockMax / 8 { mergeWithNext(max(0, block - 1)) }
     return old
   }
 
   /// Visits the elements from `key` upwards, until `body` returns `false`.
-  func each(from key: Key, _ body: (Element) -> Bool) {
+  @inlinable package func each(from key: Key, _ body: (Element) -> Bool) {
     var (first, offset, _) = find(key)
     for block in blocks[first...] {
       guard block[offset...].allSatisfy(body) else { return }
@@ -56,7 +62,7 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   }
 
   /// Returns up to `limit` elements whose keys are less than `key`, greatest first.
-  func page(before key: Key?, limit: Int) -> [Element] {
+  @inlinable package func page(before key: Key?, limit: Int) -> [Element] {
     guard let key, count > 0 else { return Array(descending.prefix(limit)) }
     let (last, offset, _) = find(key)
     var found = Array(blocks[last][..<offset].reversed().prefix(limit))
@@ -68,7 +74,9 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   }
 
   /// Returns up to `limit` elements whose keys are greater than `key`, after skipping `skipped` of them.
-  func page(after key: Key? = nil, skipping skipped: Int = 0, limit: Int) -> [Element] {
+  @inlinable package func page(after key: Key? = nil, skipping skipped: Int = 0, limit: Int)
+    -> [Element]
+  {
     let (first, offset, isFound) = key.map(find) ?? (0, 0, false)
     var (found, skipped) = ([Element](), skipped + offset + (isFound ? 1 : 0))
     for block in blocks[first...] {
@@ -79,13 +87,13 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     return found
   }
 
-  private mutating func split(_ block: Int) {
+  @inlinable mutating func split(_ block: Int) {
     let (full, half) = (blocks[block], blocks[block].count / 2)
     blocks.replaceSubrange(block...block, with: [Array(full[..<half]), Array(full[half...])])
     bounds.insert(full[half].key, at: block)
   }
 
-  private mutating func mergeWithNext(_ block: Int) {
+  @inlinable mutating func mergeWithNext(_ block: Int) {
     let next = blocks.remove(at: block + 1)
     blocks[block] += next
     bounds.remove(at: block)
@@ -93,7 +101,7 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   }
 
   /// Returns the position that the key has, or would get.
-  @inline(__always) private func find(_ key: Key) -> (block: Int, offset: Int, isFound: Bool) {
+  @inlinable @inline(__always) func find(_ key: Key) -> (block: Int, offset: Int, isFound: Bool) {
     guard !blocks.isEmpty else { return (0, 0, false) }
     let block = bounds.partitionPoint { $0 <= key }
     let offset = blocks[block].partitionPoint { $0.key < key }
@@ -102,7 +110,7 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
 }
 
 extension SortedMap: Equatable where Value: Equatable {
-  static func == (a: Self, b: Self) -> Bool {
+  @inlinable package static func == (a: Self, b: Self) -> Bool {
     a.blocks.joined().elementsEqual(b.blocks.joined(), by: ==)
   }
 }
