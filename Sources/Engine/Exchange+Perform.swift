@@ -30,6 +30,7 @@ extension Exchange {
       // Using a recovery code starts a withdrawal hold, so it cannot authorise a withdrawal.
       if case .funds(.payOut) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
+    let (payer, eventsBefore) = (try payer(of: command, key, stamp), events.count)
     let subject = subject(of: command)
     let fields = auditFields(of: command)
     let isProposal = users.needsApproval(
@@ -38,11 +39,13 @@ extension Exchange {
       isProposal
       ? try users.propose(command, actor, stamp, funds, &shared)
       : try execute(command, actor, stamp, &events)
+    charge(payer, stamp)
     if let proof, !injector.has(.proofKept) {
       users.use(
         proof, of: prover, renewed: command.renewsCodes && !isProposal, stamp, &shared, &events)
       users.clearAttempts(BookAttempt.subject(of: key), &shared)
     }
+    if events.count == eventsBefore, isAuditedOnChange(command, actor) { return reply }
     if case .proposed(let number) = reply, isProposal {
       shared.audit.record(
         note(proposing: command, number, subject: subject, fields), actor, stamp, &shared.writer,

@@ -255,12 +255,9 @@ extension NaiveExchange {
     let completesOnlyBuy = pair.allSatisfy { ($0.left == quantity) == ($0.view.side == .buy) }
     let quote = symbols[s].quote(price, quantity, completesOnlyBuy: completesOnlyBuy)
     var views: [OrderView] = []
-    for (var order, credit) in zip(pair, [5, 1]) {
+    for var order in pair {
       breakPair(order.view, s, stamp)
       lock(order.view.id, s, -1)
-      if order.view.executed == 0 {
-        counted[order.view.account, default: []].append((stamp, -credit))
-      }
       order.left -= quantity
       order.shown = min(order.shown, order.left)
       order.view.executed += Int64(quantity)
@@ -283,16 +280,15 @@ extension NaiveExchange {
     let sold = charge(seller, isMaker: true, quantity, quote, s, stamp)
     let fees = views[0].side == .buy ? (maker: bought, taker: sold) : (maker: sold, taker: bought)
     countVolume(views[1].account, views[0].account, Int128(price), quantity, quote, fees, s, stamp)
-    events.append(
-      .trade(
-        Trade(
-          symbol: info.id, id: TradeID(symbols[s].nextTrade), price: price,
-          quantity: Int64(quantity),
-          quoteQuantity: Int64(quote), maker: views[0], taker: views[1],
-          makerFee: Int64(fees.maker.amount),
-          takerFee: Int64(fees.taker.amount), makerFeeAsset: fees.maker.asset,
-          takerFeeAsset: fees.taker.asset,
-          stamp: stamp)))
+    report(
+      Trade(
+        symbol: info.id, id: TradeID(symbols[s].nextTrade), price: price,
+        quantity: Int64(quantity),
+        quoteQuantity: Int64(quote), maker: views[0], taker: views[1],
+        makerFee: Int64(fees.maker.amount),
+        takerFee: Int64(fees.taker.amount), makerFeeAsset: fees.maker.asset,
+        takerFeeAsset: fees.taker.asset,
+        stamp: stamp), s)
     symbols[s].nextTrade += 1
     symbols[s].trades.append((stamp, price, quantity, quote))
     symbols[s].uncheckedPrices.append(price)

@@ -114,7 +114,8 @@ extension NaiveExchange {
     preventions = []
     var views: [OrderView] = []
     for (leg, plan) in zip(command.legs, plans) {
-      counted[command.account, default: []].append((stamp, 1))
+      count(
+        new: leg, quantity: leg.quantity > 0 ? leg.quantity : command.legs[0].quantity, s, stamp)
       var view = newView(leg, plan, s, stamp)
       view.extras.list = OrderListID(nextList)
       symbols[s].nextOrder += 1
@@ -351,7 +352,7 @@ extension NaiveExchange {
       isCancelled = false
       result.cancel = .failed(error)
       if replace.mode == .stopOnFailure {
-        if over == nil { counted[order.account, default: []].append((stamp, 1)) }
+        if over == nil { counted.add(order.account, stamp) }
         if let over { result.order = .failed(over) }
         return result
       }
@@ -429,6 +430,11 @@ extension NaiveExchange {
       isReserved(amend.account, amend.symbol, amend.clientOrderID, stamp)
     {
       throw .duplicateClientOrderID
+    }
+    if order.view.extras.amendments >= 2 {
+      let limit = Int(limits[amend.account]?.perDay ?? 0) + 10_000
+      if counts(amend.account, stamp).inDay >= limit { throw .tooManyOrdersDay }
+      counted.add(amend.account, short: 0, stamp)
     }
     let isPair = l.map { lists[$0].isPair } ?? false
     if let l, isPair { lockPair(lists[l], -1) } else { lock(order.view.id, s, -1) }

@@ -35,7 +35,7 @@ extension NaiveExchange {
     try checkConditionalCounts([order], lists: 0, s)
     if !keepsID, isReserved(order, stamp) { throw .duplicateClientOrderID }
     let plan = try plan(order, s, stamp)
-    counted[order.account, default: []].append((stamp, 1))
+    count(new: order, quantity: order.quantity, s, stamp)
     fills = []
     preventions = []
     var view = newView(order, plan, s, stamp)
@@ -195,14 +195,8 @@ extension NaiveExchange {
     }
   }
 
-  /// Returns the unfilled order counts for the windows containing `stamp`. A count never drops
-  /// below zero.
   func counts(_ account: AccountID, _ stamp: Int64) -> OrderCounts {
-    func count(_ window: Int64) -> UInt32 {
-      let changes = (counted[account] ?? []).filter { $0.stamp / window == stamp / window }
-      return UInt32(changes.reduce(0) { max(0, $0 + $1.change) })
-    }
-    return OrderCounts(in10Seconds: count(10_000_000), inDay: count(86_400_000_000))
+    counted.counts(account, stamp)
   }
 
   func rests(_ order: PlaceOrder) -> Bool {

@@ -42,10 +42,6 @@ extension NaiveExchange {
     let quote = symbols[s].quote(
       price, quantity, completesOnlyBuy: quantity == buys && quantity < sells)
     let before = hold(maker.view, maker.left)
-    if view.executed == 0 { counted[view.account, default: []].append((stamp, -1)) }
-    if maker.view.executed == 0 {
-      counted[maker.view.account, default: []].append((stamp, -5))
-    }
     left -= quantity
     maker.left -= quantity
     maker.shown -= quantity
@@ -64,13 +60,12 @@ extension NaiveExchange {
     symbols[s].nextTrade += 1
     symbols[s].trades.append((stamp, price, quantity, quote))
     symbols[s].uncheckedPrices.append(price)
-    events.append(
-      .trade(
-        Trade(
-          symbol: view.symbol, id: id, price: price, quantity: Int64(quantity),
-          quoteQuantity: Int64(quote), maker: maker.view, taker: view,
-          makerFee: Int64(fees.maker.amount), takerFee: Int64(fees.taker.amount),
-          makerFeeAsset: fees.maker.asset, takerFeeAsset: fees.taker.asset, stamp: stamp)))
+    report(
+      Trade(
+        symbol: view.symbol, id: id, price: price, quantity: Int64(quantity),
+        quoteQuantity: Int64(quote), maker: maker.view, taker: view,
+        makerFee: Int64(fees.maker.amount), takerFee: Int64(fees.taker.amount),
+        makerFeeAsset: fees.maker.asset, takerFeeAsset: fees.taker.asset, stamp: stamp), s)
     fills.append(
       Fill(
         price: price, quantity: Int64(quantity),
@@ -113,6 +108,7 @@ extension NaiveExchange {
     if makerLoss > 0 { breakPair(maker.view, s, stamp) }
     let id = PreventedMatchID(symbols[s].nextPrevented)
     symbols[s].nextPrevented += 1
+    counted.add(view.account, stamp)
     let before = hold(maker.view, maker.left)
     left -= takerLoss
     maker.left -= makerLoss

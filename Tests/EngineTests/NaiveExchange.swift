@@ -150,8 +150,7 @@ struct NaiveExchange {
   var symbols: [NaiveSymbol] = []
   var balances: [NaiveName: NaiveBalance] = [:]
   var limits: [AccountID: OrderLimits] = [:]
-  /// The changes to each account's unfilled order count, oldest first.
-  var counted: [AccountID: [(stamp: Int64, change: Int)]] = [:]
+  var counted = NaiveCounts()
   var settings = ExchangeSettings()
   /// A later entry for the same account and symbol overrides an earlier one.
   var commissions: [AccountCommission] = []
@@ -215,6 +214,9 @@ struct NaiveExchange {
       case .uncross(let uncross): return try apply(uncross, stamp)
       case .delistSymbol(let delist): return try apply(delist, stamp)
       case .protectSymbol(let command): return try apply(command, stamp)
+      case .setAccountDiscount(let set):
+        counted.add(set.account, short: 0, stamp)
+        return try applySetting(command)
       default: return try applySetting(command)
       }
     } catch {

@@ -23,7 +23,7 @@ struct PropertyRun: ~Copyable {
   private var status: [SymbolID: SymbolStatus] = [:]
   private var feesTaken: [AssetID: Int64] = [:]
   private var custody: [AssetID: Int64] = [:]
-  private var counted: [AccountID: [(stamp: Int64, change: Int)]] = [:]
+  private var counted = NaiveCounts()
   private var booked: Set<String> = []
   private var withdrawals: [String: Withdrawal] = [:]
   private var infos: [SymbolID: SymbolInfo] = [:]
@@ -86,7 +86,8 @@ struct PropertyRun: ~Copyable {
         let key = NaiveKey(symbol: view.symbol, id: view.id)
         if open[key] != nil || ended.contains(key) { fail(9, "an order id came twice") }
         open[key] = view
-        counted[view.account, default: []].append((world.stamp, 1))
+        counted.add(view.account, world.stamp)
+      case .matchPrevented(let match): counted.add(match.taker.account, world.stamp)
       case .trade(let trade): watch(trade)
       case .orderClosed(let view, _): end(view)
       case .levelChanged(let change):
@@ -110,6 +111,9 @@ struct PropertyRun: ~Copyable {
       default: break
       }
     }
+    if case .setAccountDiscount(let set) = command, world.lastReply == .done {
+      counted.add(set.account, short: 0, world.stamp)
+    }
     watch(reply: world.lastReply, command)
     for sum in world.exchange.conservation() where sum.1 != 0 { fail(1, "\(sum)") }
     checkBook()
@@ -125,6 +129,7 @@ struct PropertyRun: ~Copyable {
 
   private mutating func watch(_ trade: Trade) {
     trades += 1
+    if trade.maker.account != trade.taker.account { counted.credit(trade, minNotional: 0) }
     if trade.id.value != lastTrade[trade.symbol, default: 0] + 1 {
       fail(5, "trade \(trade.id) after \(lastTrade[trade.symbol, default: 0])")
     }
@@ -148,9 +153,6 @@ struct PropertyRun: ~Copyable {
       (trade.taker, trade.takerFee, trade.takerFeeAsset, false),
     ] {
       let key = NaiveKey(symbol: view.symbol, id: view.id)
-      if filled[key, default: 0] == 0 {
-        counted[view.account, default: []].append((world.stamp, isMaker ? -5 : -1))
-      }
       filled[key, default: 0] += trade.quantity
       if filled[key] != view.executed || (view.executed > view.quantity) {
         fail(5, "order \(view.id): a wrong sum")
@@ -248,13 +250,8 @@ struct PropertyRun: ~Copyable {
   }
 
   private mutating func watch(_ counts: OrderCounts, _ account: AccountID) {
-    for (window, count) in [(10_000_000, counts.in10Seconds), (86_400_000_000, counts.inDay)] {
-      let changes = (counted[account] ?? []).filter {
-        $0.stamp / Int64(window) == world.stamp / Int64(window)
-      }
-      let wanted = changes.reduce(0) { max(0, $0 + $1.change) }
-      if wanted != Int(count) { fail(27, "counted \(count), not \(wanted)") }
-    }
+    let wanted = counted.counts(account, world.stamp)
+    if counts != wanted { fail(27, "counted \(counts), not \(wanted)") }
   }
 
   private mutating func checkBook() {

@@ -266,11 +266,20 @@ struct AccountTable: ~Copyable {
     markWindows(index)
   }
 
+  /// Counts further writes at `stamp` towards the account's order rate limits.
+  mutating func addCounts(_ added: OrderCounts, _ index: AccountIndex, at stamp: Int64) {
+    states[index].windows = states[index].windows.adding(added, at: stamp)
+    markWindows(index)
+  }
+
   /// Lowers the account's rate limit counts of unfilled orders after an order's first fill, but not below zero.
-  mutating func countFirstFill(_ index: AccountIndex, isMaker: Bool, at stamp: Int64) {
+  mutating func countFirstFill(
+    _ index: AccountIndex, isMaker: Bool, lowersDay: Bool = true, at stamp: Int64
+  ) {
     let counts = states[index].windows.counts(at: stamp)
     guard counts.in10Seconds > 0 || counts.inDay > 0 else { return }
-    states[index].windows = states[index].windows.filling(isMaker: isMaker, at: stamp)
+    states[index].windows = states[index].windows.filling(
+      isMaker: isMaker, lowersDay: lowersDay, at: stamp)
     markWindows(index)
   }
 

@@ -140,11 +140,7 @@ extension Exchange {
   ) {
     let taking = shared.accounts.main(taker)
     let making = shared.accounts.main(book.orders[maker].account)
-    if taking == making || shareGroup(taker, book.orders[maker].account),
-      !injector.has(.ownVolumeCounted)
-    {
-      return
-    }
+    if areRelated(taker, book.orders[maker].account), !injector.has(.ownVolumeCounted) { return }
     let symbol = book.orders[maker].symbol
     let worth =
       symbols.states[symbol].quote == tiers.routes.asset
@@ -177,6 +173,12 @@ extension Exchange {
     }
     limit.earn(value)
     return value
+  }
+
+  /// Returns whether two accounts share a main account or a trade group.
+  @inline(__always)
+  func areRelated(_ a: AccountIndex, _ b: AccountIndex) -> Bool {
+    shared.accounts.main(a) == shared.accounts.main(b) || shareGroup(a, b)
   }
 
   // A sub-account's volume goes to its main account, so it belongs to that account's group as well.

@@ -96,8 +96,8 @@ extension Exchange {
     let fees = settleAuction(buy, sell, isBuyerMaker: isBuyerMaker, quantity, quote, stamp)
     let id = record(
       tradeOf: book.orders[taker].account, isFirstFill: book.orders.view(taker).executed == 0,
-      maker,
-      price, quantity, quote, fees, stamp)
+      executedQuote: book.orders.view(taker).executedQuote, maker, price, quantity, quote, fees,
+      stamp)
     fill(maker, quantity, quote, stamp)
     fill(taker, quantity, quote, stamp)
     events.noteTrade(

@@ -70,7 +70,8 @@ extension Exchange {
       : settle(taker, admission, maker, quantity, quote)
     if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
     let id = record(
-      tradeOf: admission.account, isFirstFill: taker.executed == 0, maker, price, quantity, quote,
+      tradeOf: admission.account, isFirstFill: taker.executed == 0,
+      executedQuote: taker.executedQuote, maker, price, quantity, quote,
       fees, stamp)
     let isDone = isLast && !admission.exhaustedBook && admission.unfunded == 0
     taker.fill(quantity, quote, isDone: isDone, stamp)
@@ -96,10 +97,12 @@ extension Exchange {
     }
   }
 
-  /// Adds a settled trade to the prices, volumes and order counts, and returns its id. `taker` is an account.
+  /// Adds a settled trade to the prices, volumes and order counts, and returns its id. `taker` is an account,
+  /// and `isFirstFill` and `executedQuote` describe its order before the trade.
   @inline(__always)
   mutating func record(
-    tradeOf taker: AccountIndex, isFirstFill: Bool, _ maker: Int32, _ price: Int64,
+    tradeOf taker: AccountIndex, isFirstFill: Bool, executedQuote: Int64, _ maker: Int32,
+    _ price: Int64,
     _ quantity: Int64, _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
   ) -> TradeID {
     let symbol = book.orders[maker].symbol
@@ -117,7 +120,10 @@ extension Exchange {
       triggers[symbol].prices.append(TradePrice(trade: id.value, price: price))
     }
 
-    if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
+    if injector.has(.countsNotLowered) { return id }
+    if isAt(Behaviour.countedWrites) {
+      creditFills(taker, executedQuote, maker, quote, fees, stamp)
+    } else if isAt(Behaviour.loweredCounts) {
       if isFirstFill {
         shared.accounts.countFirstFill(taker, isMaker: false, at: stamp)
       }

@@ -45,6 +45,7 @@ extension Exchange {
     let id = PreventedMatchID(symbols.states[symbol].counters.nextPrevented)
     symbols.states[symbol].counters.nextPrevented += 1
     symbols.markCounters(symbol)
+    if isAt(Behaviour.countedWrites) { shared.accounts.countOrder(admission.account, at: stamp) }
     let makerAccount = book.orders[maker].account
     var group = TradeGroupID.none
     if makerAccount != admission.account { group = shared.accounts.states[makerAccount].tradeGroup }

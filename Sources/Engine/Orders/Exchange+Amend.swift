@@ -18,6 +18,7 @@ extension Exchange {
     let slot = try find(
       amend.orderID, amend.originalClientOrderID, amend.account, amend.symbol, account)
     let fingerprint = try check(amend, slot, account, stamp)
+    try countAmendment(of: slot, stamp)
     let list = conditional(slot)?.list ?? -1
     let partner = list >= 0 ? lists[list].partner(of: slot) : -1
     let isPair = list >= 0 && lists[list].isPair

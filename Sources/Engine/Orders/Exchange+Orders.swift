@@ -156,6 +156,9 @@ extension Exchange {
     into view: inout OrderView
   ) -> (counts: OrderCounts, isPlain: Bool) {
     shared.accounts.countOrder(admission.account, at: stamp)
+    if order.conditional.icebergQuantity > 0 {
+      countSlices(of: order, quantity: order.quantity, admission.account, admission.symbol, stamp)
+    }
     fills.removeAll()
     preventions.removeAll()
     make(&view, order, admission, admission.symbol, stamp)

@@ -229,6 +229,12 @@ public enum Behaviour {
   /// A cancel-replace that names its order by order id and stops on failure can keep the client order id.
   @inlinable public static var keptClientIDs: UInt32 { 23 }
 
+  /// The order rate limits count all cheap ways to write history, and only a real trade lowers the counts.
+  @inlinable public static var countedWrites: UInt32 { 24 }
+
+  /// Deposits whose wait has ended are credited within the budget of work.
+  @inlinable public static var sweptDeposits: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -49,14 +49,16 @@ public struct OrderWindows: Hashable, Sendable {
   @inlinable public static var makerCredit: UInt32 { 5 }
 
   /// Returns a copy with the counts reduced by the maker or taker credit, for an order's first fill
-  /// at `stamp`.
-  @inlinable public func filling(isMaker: Bool, at stamp: Int64) -> OrderWindows {
+  /// at `stamp`. The daily count stays as it is unless `lowersDay`.
+  @inlinable public func filling(isMaker: Bool, lowersDay: Bool = true, at stamp: Int64)
+    -> OrderWindows
+  {
     let now = counts(at: stamp)
     let credit = isMaker ? Self.makerCredit : Self.takerCredit
     return OrderWindows(
       window10Seconds: stamp / Self.tenSeconds,
       count10Seconds: now.in10Seconds - min(credit, now.in10Seconds),
-      windowDay: stamp / Self.day, countDay: now.inDay - min(credit, now.inDay))
+      windowDay: stamp / Self.day, countDay: now.inDay - min(lowersDay ? credit : 0, now.inDay))
   }
 
   /// Returns a copy with one more order counted at `stamp`. The counts stop at their maximum
@@ -67,5 +69,14 @@ public struct OrderWindows: Hashable, Sendable {
       window10Seconds: stamp / Self.tenSeconds,
       count10Seconds: now.in10Seconds == .max ? .max : now.in10Seconds + 1,
       windowDay: stamp / Self.day, countDay: now.inDay == .max ? .max : now.inDay + 1)
+  }
+
+  /// Returns a copy with separate amounts added to the two counts at `stamp`.
+  package func adding(_ added: OrderCounts, at stamp: Int64) -> OrderWindows {
+    let now = counts(at: stamp)
+    return OrderWindows(
+      window10Seconds: stamp / Self.tenSeconds,
+      count10Seconds: now.in10Seconds + min(added.in10Seconds, .max - now.in10Seconds),
+      windowDay: stamp / Self.day, countDay: now.inDay + min(added.inDay, .max - now.inDay))
   }
 }
