@@ -34,7 +34,9 @@ extension Exchange {
       return try changeUsers(command, actor, stamp, &events)
     case .funds(let command):
       guard isAt(Behaviour.users) else { throw .behaviourRefused }
-      return try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
+      let reply = try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
+      if case .custody(.confirmRestore) = command { beginSweep(stamp, &events) }
+      return reply
     case .proven: throw .behaviourRefused
     case .uncross(let command) where key == .edge: return try uncross(command, stamp, &events)
     case .createKey(let create) where key.isSession:
@@ -51,6 +53,12 @@ extension Exchange {
   private mutating func changeUsers(
     _ command: UserCommand, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
+    if isAt(Behaviour.sweptDeposits) {
+      let before = depositLevels(before: command, stamp)
+      let reply = try users.apply(command, actor, stamp, &funds, &shared, &events)
+      endWaits(since: before, stamp, &events)
+      return reply
+    }
     let waiting = funds.depositsAwaitingLevel(before: command, stamp, users, shared)
     let reply = try users.apply(command, actor, stamp, &funds, &shared, &events)
     funds.resumeDeposits(waiting, stamp, users, symbols, &shared, &events)

@@ -122,6 +122,11 @@ struct RandomFundsCommands {
   /// Returns the next command and its sender's user id, or 0 for the admin token.
   mutating func next(_ naive: NaiveFunds, _ stamp: Int64) -> (Command, UInt64) {
     let customer = one(naive.customers)
+    // The naive engine has no holds, which the end of a wait on a closed network would start.
+    let isOpen = naive.networks.allSatisfy(\.takesDeposits)
+    if isOpen, random.chance(3) {
+      return (IdentityCheckTests.require(deposits: UInt8(random.pick(0...2))), 0)
+    }
     switch random.pick(0...99) {
     case 0...2: return (.funds(.setNetwork(network())), 0)
     case 3...4:
@@ -130,7 +135,7 @@ struct RandomFundsCommands {
       return (
         .funds(.setAllowances([Allowance(asset: World.base, level: level, amount: amount)])), 0
       )
-    case 5...9: return (change(customer, stamp), 0)
+    case 5...9 where isOpen || naive.depositLevel == 0: return (change(customer, stamp), 0)
     case 10...16:
       return (
         .funds(.addPayee(FundsTests.payee(customer.account, address()))), customer.user.value
@@ -209,6 +214,7 @@ struct RandomFundsCommands {
       if naive.customers.contains(where: { $0.user.value == user && $0.isLocked }) { continue }
       let session = user == 0 ? .admin : FundsTests.login(&world, user, scope(user))
       let hash = world.collect()
+      world.exchange.workLimits.entry = 2
       let record = world.exchange.trailHead.number + 1
       let reply =
         user == 0 || user == 4 || user == 5
@@ -220,6 +226,13 @@ struct RandomFundsCommands {
       case .failure(let rejected):
         if reply.rejection != rejected.reason { return "\(place): \(reply), not \(rejected)" }
         if world.collect() != hash { return "\(place): a rejection changed state" }
+      }
+      // Each further entry credits one deposit, on a node that has just started.
+      for _ in naive.deposits where world.exchange.nextDeadline != nil {
+        world.collect()
+        world.exchange = try Exchange(loading: world.rows)
+        (world.exchange.injector, world.exchange.workLimits.entry) = (BugInjector(bug), 2)
+        world.passTime()
       }
       if let found = try difference(&world, naive) { return "\(place): \(found)" }
       if step % 40 == 39 {

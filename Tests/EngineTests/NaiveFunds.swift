@@ -33,6 +33,7 @@ struct NaiveFunds {
   var addresses: [DepositAddress] = []
   var reversals: [DepositReversal] = []
   var newAddressHours: Int64 = 24
+  var depositLevel: UInt8 = 0
 
   init(_ customers: [Customer]) { self.customers = customers }
 
@@ -60,7 +61,9 @@ struct NaiveFunds {
   ) -> Result<Reply, Rejected> {
     let before = self
     do {
-      return .success(try run(command, user, stamp, record))
+      let reply = try run(command, user, stamp, record)
+      try creditDeposits(thatWaitedIn: before, stamp)
+      return .success(reply)
     } catch {
       self = before
       return .failure(error)
@@ -73,6 +76,7 @@ struct NaiveFunds {
     switch command {
     case .moveWithdrawal(let move): return try self.move(move, user, stamp)
     case .users(.setUser(let set)): return change(set, stamp)
+    case .users(.setPolicy(let policy)): depositLevel = policy.identityChecks.depositLevel
     case .funds(.setNetwork(let network)):
       networks.removeAll { $0.asset == network.asset && $0.name == network.name }
       networks.append(network)
@@ -169,8 +173,7 @@ struct NaiveFunds {
     let at = try customer(pay.account)
     let owner = customers[at]
     let terms = try network(pay.asset, pay.network)
-    let isOver = owner.levelEnds > 0 && stamp >= owner.levelEnds * 24 * Self.hour
-    let level = isOver ? max(1, owner.level) - 1 : owner.level
+    let level = level(of: owner, stamp)
     let allowance = allowances.last { $0.asset == pay.asset && $0.level == level }
     try check(terms.takesWithdrawals && allowance?.amount ?? 0 > 0, or: .networkClosed)
     try check(!owner.isLocked, or: .userStateRefused)
@@ -373,7 +376,7 @@ struct NaiveFunds {
       new.seenAt = old.seenAt
       new.updatedAt = old.updatedAt
       deposits.remove(at: at)
-      if old == new, !report.isGone, !isCredited(new, terms) {
+      if old == new, !report.isGone, !isCredited(new, terms, stamp) {
         deposits.append(old)
         return .deposit(old)
       }
@@ -387,7 +390,8 @@ struct NaiveFunds {
     new.state =
       report.isGone
       ? .gone
-      : new.amount < terms.depositMin ? .small : isCredited(new, terms) ? .credited : .pending
+      : new.amount < terms.depositMin
+        ? .small : isCredited(new, terms, stamp) ? .credited : .pending
     if new.state != .gone { deposits.append(new) }
     if new.state == .credited {
       customers[try customer(owner)].free[new.asset, default: 0] += new.amount
@@ -454,7 +458,27 @@ struct NaiveFunds {
     }
   }
 
-  private func isCredited(_ deposit: Deposit, _ terms: Network) -> Bool {
-    deposit.confirmations >= deposit.needed && terms.takesDeposits
+  private func isCredited(_ deposit: Deposit, _ terms: Network, _ stamp: Int64) -> Bool {
+    deposit.confirmations >= deposit.needed && terms.takesDeposits && hasLevel(deposit, stamp)
+  }
+
+  private func hasLevel(_ deposit: Deposit, _ stamp: Int64) -> Bool {
+    customers.contains { $0.account == deposit.account && level(of: $0, stamp) >= depositLevel }
+  }
+
+  private func level(of owner: Customer, _ stamp: Int64) -> UInt8 {
+    let isOver = owner.levelEnds > 0 && stamp >= owner.levelEnds * 24 * Self.hour
+    return isOver ? max(1, owner.level) - 1 : owner.level
+  }
+
+  /// Credits all confirmed deposits whose wait for a level has ended. The network must take deposits.
+  private mutating func creditDeposits(thatWaitedIn before: Self, _ stamp: Int64) throws(Rejected) {
+    for (at, old) in deposits.enumerated()
+    where old.state == .pending && old.confirmations >= old.needed && hasLevel(old, stamp)
+      && !before.hasLevel(old, stamp)
+    {
+      (deposits[at].state, deposits[at].updatedAt) = (.credited, stamp)
+      customers[try customer(old.account)].free[old.asset, default: 0] += old.amount
+    }
   }
 }

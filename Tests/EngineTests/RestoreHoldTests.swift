@@ -172,20 +172,26 @@ struct RestoreHoldTests {
     #expect(venue.world.run(release).rejection == nil && free == before + 50)
   }
 
-  @Test func `an entry credits at most 1,000 released deposits`() throws {
+  @Test(arguments: [false, true])
+  func `an entry credits a share of the released deposits`(isUpgrading: Bool) throws {
+    let venue = isUpgrading ? try Venue(version: Behaviour.sweptDeposits - 1, others: 0) : venue
+    var free: Int64 { venue.world.balance(0, World.base).free }
     try restore(venue)
     let before = free
-    for number in 0..<10_000 {
+    for number in 0..<3_000 {
       #expect(venue.world.run(Self.report("t\(number)")).rejection == nil)
     }
-    venue.world.run(try confirm(.network))
+    venue.world.exchange.workLimits = WorkLimits()
+    venue.world.run(try confirm(.network, venue))
     var credited = [(free - before) / 50]
+    venue.world.run(World.upgrade)
     try reload(venue)
+    venue.world.exchange.workLimits = WorkLimits()
     while venue.world.exchange.nextDeadline != nil, credited.count < 20 {
       venue.world.passTime()
       credited.append((free - before) / 50)
     }
-    #expect(credited == Array(stride(from: 1_000, through: 10_000, by: 1_000)))
+    #expect(credited == Array(stride(from: isUpgrading ? 1_000 : 250, through: 3_000, by: 250)))
   }
 
   // MARK: Closing

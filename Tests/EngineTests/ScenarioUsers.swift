@@ -14,6 +14,7 @@
 //   makes ann k1    revokes k1  creates or revokes an API key for ann's account
 //   agree 12                    approves a proposal
 //   policy people others 1      sets the policy; with no arguments, nothing is required
+//   policy deposits 1           makes deposits wait for a verification level
 //   trail                       prints the audit records since the last `trail`
 //
 // Not here: trading commands (ScenarioVenue).
@@ -77,6 +78,7 @@ extension ScenarioVenue {
       var policy = UserPolicy.standard
       policy.requiresUsers = tokens.take("people")
       if tokens.take("others") { policy.approvalsRequired = UInt8(try tokens.number()) }
+      if tokens.take("deposits") { policy.identityChecks.depositLevel = UInt8(try tokens.number()) }
       return try apply(.users(.setPolicy(policy)))
     case "trail": return trail()
     default: return nil

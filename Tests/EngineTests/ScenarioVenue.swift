@@ -9,7 +9,7 @@
 //   idle 10s (waits with a log entry per second)
 //   alice countdown 5s BTCUSDT (omit the symbol for all symbols)
 //   auction BTCUSDT 60s    uncross BTCUSDT    delist BTCUSDT 1h
-//   restart (reloads from rows, as a replica does)
+//   restart (reloads from rows, as a replica does)   budget (limits each entry's work, as a replica does)
 //   version 6 (only as the first command)   upgrade (to the newest version, which is the default)
 //   balances alice    orders alice    book BTCUSDT     (read-only)
 //
@@ -69,6 +69,9 @@ struct ScenarioVenue: ~Copyable {
     case "restart":
       world.collect()
       world.exchange = try Exchange(loading: world.rows)
+      return []
+    case "budget":
+      world.exchange.workLimits = WorkLimits()
       return []
     case "commission": return try commission(&tokens)
     case "discount": return try discount(&tokens)

@@ -228,7 +228,17 @@ extension Sample {
       Sample(
         "row.secret", SecretName(11), encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeSecret(value: $0) }),
+      Sample(
+        "row.depositSweep", depositSweep, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeDepositSweep(value: $0) }),
     ]
+  }
+
+  private static var depositSweep: DepositSweep {
+    var sweep = DepositSweep()
+    (sweep.next, sweep.until, sweep.level) = (DepositPlace(seenAt: 5, id: "id"), 9, 2)
+    sweep.accounts = [AccountID(1_000), AccountID(1_003)]
+    return sweep
   }
 
   private static var restoreSteps: RestoreSteps {

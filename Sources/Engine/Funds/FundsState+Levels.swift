@@ -1,7 +1,7 @@
 // FundsState+Levels: deposits that wait for their owner's verification level.
 //
 // Invariant: connectors stop reporting such a deposit, so at the end of its wait it is credited, screened or held.
-// Not here: the holds that need an operator (FundsState+Reviews).
+// Not here: the holds that need an operator (FundsState+Reviews), finding the deposits (Exchange+DepositSweep).
 
 import Schema
 
@@ -17,7 +17,8 @@ extension FundsState {
     } ?? false
   }
 
-  /// Returns the ids of the confirmed deposits whose wait the command may end, oldest first.
+  /// Returns the ids of the confirmed deposits whose wait the command may end, oldest first. Used only below
+  /// `Behaviour.sweptDeposits`.
   func depositsAwaitingLevel(
     before command: UserCommand, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState

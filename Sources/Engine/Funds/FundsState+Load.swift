@@ -45,6 +45,10 @@ extension FundsState {
         withdrawn, of: WithdrawnTable.Name(account: account, asset: asset))
     }
     try loadDeposits(rows, symbols, &shared)
+    try shared.each(rows, RowKind.depositSweep) { _, key, value, _ throws(WireError) in
+      guard key == EngineRows.depositSweepKey else { throw .invalid("deposit sweep row") }
+      sweep = try EngineRows.decodeDepositSweep(value: value)
+    }
     try shared.each(rows, RowKind.reversal) { shared, key, value, _ throws(WireError) in
       let reversal = try EngineRows.decodeReversal(key: key, value: value)
       guard shared.takesDeposits(reversal.account),

@@ -12,7 +12,7 @@ extension FundsState {
   static let deferredCancel = Review(.held, reason: "cancelAfterRestore")
   /// The cause in the audit record of such a cancellation.
   static let deferredCause = "deferred"
-  /// The released deposits that one entry credits.
+  /// The released deposits that one entry credits below `Behaviour.sweptDeposits`.
   private static let creditsMax = 1_000
 
   func isHeldByRestore(_ withdrawal: Withdrawal, _ shared: borrowing SharedState) -> Bool {
@@ -69,6 +69,7 @@ extension FundsState {
       throw .roleMissing
     }
     guard step != .open || !shared.restoreSteps.needsAccessReview else { throw .restoreUnconfirmed }
+    let releasesDeposits = step.hasNetwork && shared.restoreSteps.heldDeposits.contains(network)
     shared.changeRestoreSteps(&events) { steps in
       if step == .access { steps.needsAccessReview = false }
       if step == .open { steps.isClosed = false }
@@ -77,13 +78,17 @@ extension FundsState {
         steps.releasedDeposits.append(steps.heldDeposits.remove(at: index))
       }
     }
-    if step.hasNetwork { creditReleasedDeposits(stamp, users, symbols, &shared, &events) }
+    if step.hasNetwork, !shared.isAt(Behaviour.sweptDeposits) {
+      creditReleasedDeposits(stamp, users, symbols, &shared, &events)
+    } else if releasesDeposits {
+      restartSweep(stamp, &shared) { _ in }
+    }
     if step == .network || step == .manual { cancelDeferred(stamp, users, &shared, &events) }
     return .done
   }
 
   /// Continues with the oldest deposits that waited only for a restore. Each is credited, screened or held, so the next
-  /// entry finds the others. O(pending deposits).
+  /// entry finds the others. O(pending deposits), so `Behaviour.sweptDeposits` replaces it.
   @inline(never)
   mutating func creditReleasedDeposits(
     _ stamp: Int64, _ users: borrowing UserState, _ symbols: borrowing SymbolTable,

@@ -23,6 +23,8 @@ struct FundsState: ~Copyable {
   private(set) var depositIndex = DepositIndex()
   private(set) var deposits = PendingDeposits()
   private(set) var pendingByAccount = IDsByAccount()
+  /// The unfinished pass over the pending deposits, if any.
+  var sweep: DepositSweep?
   /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
   private var pendingByNetwork: [String: Int] = [:]

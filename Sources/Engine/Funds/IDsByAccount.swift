@@ -8,6 +8,8 @@ struct IDsByAccount {
   /// Returns the ids in ascending order.
   func ids(of main: AccountIndex) -> [String] { lists[main]?.sorted() ?? [] }
 
+  func count(of main: AccountIndex) -> Int { lists[main]?.count ?? 0 }
+
   /// Adds an id that is not listed.
   mutating func add(_ id: String, of main: AccountIndex) {
     places[id] = (main, lists[main]?.count ?? 0)

@@ -10,27 +10,26 @@ extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
     if hasUnfinishedWork || shared.restore.isPending { return 0 }
-    if !shared.restoreSteps.releasedDeposits.isEmpty { return 0 }
+    if funds.sweep != nil || !shared.restoreSteps.releasedDeposits.isEmpty { return 0 }
     let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }
 
   /// Makes the changes that are due at `stamp`: a pending restore, anchors, expired countdowns, delistings, planned
-  /// calls, indications and triggered stops. Call this once per log entry, before applying its requests.
+  /// calls, indications, triggered stops and waiting deposits. Call this once per log entry, before its requests.
   ///
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     work.beginEntry()
     if shared.restore.isPending { resumeAfterRestore(stamp, &events) }
-    if !shared.restoreSteps.releasedDeposits.isEmpty {
-      funds.creditReleasedDeposits(stamp, users, symbols, &shared, &events)
-    }
+    if !shared.restoreSteps.releasedDeposits.isEmpty { continueRelease(stamp, &events) }
     if symbols.anchors.deadline <= stamp { moveAnchors(stamp) }
     if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
       makeDueChanges(stamp, &events)
     }
     if !triggers.backlog.isEmpty, isAt(Behaviour.boundedWork) { continueTriggers(stamp, &events) }
+    if funds.sweep != nil { continueSweep(stamp, &events) }
     work.allow(work.limits.entry / 2)
   }
 

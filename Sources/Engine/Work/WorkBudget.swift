@@ -1,6 +1,7 @@
 // WorkBudget: limits the work of one log entry, and continues unfinished triggers in later entries.
 //
-// A unit is a match, an order of a mass cancel or a call, a deferred request, or one step of a stop towards the book.
+// A unit is a match, an order of a mass cancel or a call, a deferred request, a credited deposit, or one step of a
+// stop towards the book.
 // Requests get half of an entry's budget, and unfinished work has its own share, so that neither starves the other. An
 // order or a mass cancel that has begun can exceed the half, up to the limit of matches or of open orders.
 // Invariants: the count depends only on the replicated state. No limit applies below `Behaviour.boundedWork`.

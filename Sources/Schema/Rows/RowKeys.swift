@@ -67,6 +67,7 @@ package enum RowKind {
   package static let restore: UInt8 = 0x87
   package static let correction: UInt8 = 0x88
   package static let correctedSums: UInt8 = 0x89
+  package static let depositSweep: UInt8 = 0x8A
 
   /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
   package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension
