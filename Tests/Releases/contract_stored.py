@@ -53,6 +53,7 @@ ADMIN = {
     "reports/fees?days=10": "days",
     "reports/finance?days=10": "days asset",
     "reports/market-fees?days=10": "days before limit",
+    "reports/writers": "limit",
     "search?q=secure@example.com": "q",
     "symbols?limit=10": "offset limit q sort=status",
     "withdrawals": "state account network id after limit",

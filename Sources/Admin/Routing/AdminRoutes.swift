@@ -89,6 +89,7 @@ extension AdminRoute {
       "POST", "accounts/{account}/trade-group", [.limitCustomer], AccountHandlers.setTradeGroup),
     route("GET", "accounts/{account}/statement", [.viewReports], ReportHandlers.showStatement),
     route("GET", "accounts/{account}/transfers", [.viewCustomers], AccountHandlers.listTransfers),
+    route("GET", "reports/writers", [.viewCustomers], WriterHandlers.listWriters),
     route("GET", "search", [.viewCustomers], CustomerHandlers.search),
     route("GET", "customers", [.viewCustomers], CustomerHandlers.listCustomers),
     route("GET", "customers/{account}", [.viewCustomers], CustomerHandlers.showCustomer),

@@ -32,8 +32,8 @@ private struct ChangedAccount {
   var entries: UInt64 = 0
   /// The timestamp of the latest such entry.
   var stamp: Int64 = 0
-  /// Whether there are changes that have not been written.
-  var isNew = false
+  /// The number of its events since its rows were last written.
+  var newEvents = 0
 }
 
 /// Collects the events of each entry as rows.
@@ -72,6 +72,7 @@ struct EventRows {
   private var changedAccountIndexes = DistinctNumbers()
   /// The indexes of the `changedAccounts` with unwritten changes.
   private var new: [Int] = []
+  private(set) var writers = WriterTable()
 
   init() {}
 
@@ -95,7 +96,7 @@ struct EventRows {
       // A newer version wrote these events, so restart the event log.
       next = 0
     }
-    for at in new { changedAccounts[at].isNew = false }
+    for at in new { changedAccounts[at].newEvents = 0 }
     new.removeAll()
   }
 
@@ -175,16 +176,15 @@ struct EventRows {
     if at == changedAccounts.count { changedAccounts.append(ChangedAccount(account: account)) }
     changedAccounts[at].entries |= 1 << (index % Self.blockLength)
     changedAccounts[at].stamp = stamp
-    if !changedAccounts[at].isNew {
-      changedAccounts[at].isNew = true
-      new.append(at)
-    }
+    if changedAccounts[at].newEvents == 0 { new.append(at) }
+    changedAccounts[at].newEvents += 1
   }
 
   private mutating func storeChangedAccounts(into rows: inout RowBatch) {
     for at in new {
-      changedAccounts[at].isNew = false
       let touch = changedAccounts[at]
+      changedAccounts[at].newEvents = 0
+      writers.add(touch.newEvents, of: touch.account, at: touch.stamp)
       rows.add(
         atMost: 20,
         key: { MarketRows.pack(MarketRows.accountChangePrefix, touch.account.value, into: &$0) },

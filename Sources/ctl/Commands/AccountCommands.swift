@@ -22,7 +22,7 @@ struct AccountCommand: ParsableCommand {
     commandName: "account", abstract: "Create, inspect and configure accounts.",
     subcommands: [
       Create.self, List.self, Show.self, Limits.self, Discount.self, Group.self, Movements.self,
-      FeeTier.self,
+      FeeTier.self, Writers.self,
     ])
 
   struct Create: ParsableCommand {
