@@ -9,8 +9,8 @@ import Wire
   func `stays sorted while it grows and empties`(seed: UInt64) throws {
     var (random, map, model) = (SeededRandom(seed), SortedMap<Int64, Int>(), [Int64: Int]())
     for step in 0..<9_000 {
-      let key = step < 6_000 ? random.below(3_000) : Int64(step - 6_000)
-      if step < 6_000, random.below(4) > 0 {
+      let key = step < 6_000 ? Int64.random(in: 0..<3_000, using: &random) : Int64(step - 6_000)
+      if step < 6_000, Int64.random(in: 0..<4, using: &random) > 0 {
         map.set(key, step)
         model[key] = step
       } else {
@@ -19,7 +19,7 @@ import Wire
       }
       try #require(map[key] == model[key] && map.count == model.count)
       guard step % 300 == 0 else { continue }
-      let (keys, skipped) = (model.keys.sorted(), Int(random.below(700)))
+      let (keys, skipped) = (model.keys.sorted(), Int.random(in: 0..<700, using: &random))
       #expect(map.descending.map(\.key) == keys.reversed())
       #expect(
         map.page(before: key, limit: 600).map(\.key)
