@@ -12,7 +12,6 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import time
@@ -20,8 +19,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
+import background
 import crowd
-from castle import BUILD, Cluster, Refused, exchange, until
+from castle import Cluster, Refused, exchange, until
 
 THREADS = "core", "publisher"
 PAGE = [
@@ -70,26 +70,11 @@ class Run:
             longest = max(one[f'castle_longest_step_seconds{{thread="{thread}"}}'] for one in metrics)
             self.result[name][f"{thread}StepMs"] = round(longest * 1000)
 
-    @contextlib.contextmanager
-    def trading(self, name: str, seconds: int) -> Iterator[None]:
-        """Sends 500 orders and cancels per second on other markets, and records their p99."""
+    def trading(self, name: str, seconds: int) -> contextlib.AbstractContextManager[None]:
+        """Runs the background load on other markets, if this run has one."""
         if not self.is_loaded:
-            yield
-            return
-        urls, admin = (
-            ",".join(f"http://127.0.0.1:{port}" for port in ports)
-            for ports in (self.cluster.client_ports, self.cluster.admin_ports))
-        command: list[str | pathlib.Path] = [
-            BUILD / "exbench", "load", "--rate=500", f"--seconds={seconds}", "--urls", urls, "--admin-urls", admin,
-            "--admin-token-file", self.cluster.folder / "admin.token"]
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as load:
-            # Covers the generator's set-up and warm-up.
-            time.sleep(4)
-            yield
-            output = load.communicate()[0]
-        if load.returncode:
-            sys.exit(f"the background load failed in the phase '{name}'; see above")
-        self.result[name]["p99ms"] = json.loads(output)["rounds"][0]["p99ms"]
+            return contextlib.nullcontext()
+        return background.trading(self.cluster, seconds, self.result[name])
 
     def late_order(self) -> str:
         """Sends a taker that waits behind the stops but cannot fill, and returns its status or error code."""
@@ -151,17 +136,12 @@ class Run:
         with self.phase("pages"), concurrent.futures.ThreadPoolExecutor(64) as pool:
             self.result["pages"]["failures"] = sum(pool.map(load_page, range(500 * self.tenths)))
 
-    def peak_memory(self) -> int:
-        return int((self.process / "status").read_text().split("VmHWM:")[1].split()[0]) >> 10
-
     def sweep(self) -> None:
-        # Resets the peak to the current size.
-        (self.process / "clear_refs").write_text("5")
-        before = self.peak_memory()
+        memory = background.MemoryWatch(self.cluster)
         with self.phase("sweep"):
             self.trader.order("M1USDT", "SELL", "MARKET", quantity="5000")
             time.sleep(1)
-        self.result["sweep"]["furtherMiB"] = self.peak_memory() - before
+        self.result["sweep"]["furtherMiB"] = memory.further_mib()
 
     def server_errors(self) -> int:
         return sum(int(self.cluster.metrics(node)['castle_http_responses_total{class="5xx"}']) for node in range(3))

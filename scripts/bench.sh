@@ -28,7 +28,10 @@ part() {
     streams) "$exbench" streams --data-dir "$dir" ;;
     tls) "$exbench" tls --data-dir "$dir" ;;
     logins) python3 -B scripts/bench-logins.py ;;
-    crash) python3 -B scripts/bench-crash.py --data-dir "$dir" ;;
+    crash)
+      python3 -B scripts/bench-crash.py --data-dir "$dir"
+      python3 -B scripts/bench-costly.py --data-dir "$dir"
+      ;;
     failover) "$exbench" failover --spawn --data-dir "$dir" --kills 30 ;;
     stop) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal term ;;
     freeze) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal stop ;;
