@@ -54,6 +54,8 @@ bool cl_create_files_as(uid_t user, gid_t group) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct held[_LINUX_CAPABILITY_U32S_3];
     if (syscall(SYS_capget, &header, held) != 0) return false;
+    // Without this capability, the thread would lose access to root's own files.
+    if (!(held[0].effective & CAP_TO_MASK(CAP_DAC_OVERRIDE))) return false;
     setfsuid(user);
     // The call reports no error. With an invalid id, it returns the current one.
     if ((uid_t)setfsuid((uid_t)-1) != user) return false;
