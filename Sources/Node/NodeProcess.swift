@@ -82,11 +82,11 @@ final class NodeProcess: Sendable {
       numberOfThreads: Self.loopCount,
       metricsDelegate: EventLoopSteps(shared.usage.steps.eventLoops))
     for loop in group.makeIterator() { loop.execute { cl_register_thread("event loop") } }
-    let feed = StreamFeed()
+    let (feed, budget) = (StreamFeed(), OutputBudget())
     let loops = group.makeIterator().enumerated().map { index, loop in
       LoopState(
         loop: loop, index: index, metrics: shared.metrics, requests: shared.requests, feed: feed,
-        tracer: shared.tracer)
+        budget: budget, tracer: shared.tracer)
     }
     self.loops = loops
     shared.requests.configure(accessFile, slowMilliseconds: settings.logs.slowMilliseconds)

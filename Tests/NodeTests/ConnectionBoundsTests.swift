@@ -44,7 +44,7 @@ private final class LargeMessages: WebSocketSession {
   func begin(on connection: WebSocketConnection) {}
   func receivedControlFrame(on connection: WebSocketConnection) {}
   func respond(_ number: UInt64, _ response: Response, on connection: WebSocketConnection) {}
-  func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? { nil }
+  func deliver(_ message: StreamMessage, on connection: WebSocketConnection) {}
   func sweep(on connection: WebSocketConnection) {}
   func shutdownNotice(at time: Int64) -> [UInt8] { [] }
 }

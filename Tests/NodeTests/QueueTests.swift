@@ -7,32 +7,9 @@ import Testing
 
 @testable import exnode
 
-@Suite struct StreamQueueTests {
+@Suite struct StreamFeedTests {
   private let trades = StreamKey(name: "btcusdt@trade", unit: .millisecond)
   private let depth = StreamKey(name: "btcusdt@depth", unit: .millisecond)
-
-  private func message(_ key: StreamKey, bytes: Int) -> StreamMessage {
-    StreamMessage(key: key, payload: [UInt8](repeating: 0, count: bytes))
-  }
-
-  @Test func `the event loop is woken once per batch and gets messages in order`() {
-    let queue = StreamQueue()
-    #expect(queue.add([message(trades, bytes: 1)]))
-    #expect(!queue.add([message(depth, bytes: 2), message(trades, bytes: 3)]))
-    #expect(queue.take().messages.map(\.payload.count) == [1, 2, 3])
-    #expect(queue.add([message(trades, bytes: 1)]))
-  }
-
-  @Test func `a stream that lost a message gets no later one, so it has no gap`() {
-    let queue = StreamQueue()
-    _ = queue.add([message(trades, bytes: StreamQueue.bytesMax - 10), message(depth, bytes: 11)])
-    _ = queue.add([message(depth, bytes: 1), message(trades, bytes: 2)])
-    let full = queue.take()
-    #expect(full.lost == [depth])
-    #expect(full.messages.map(\.key) == [trades, trades])
-    _ = queue.add([message(depth, bytes: 11)])
-    #expect(queue.take().messages.map(\.key) == [depth])
-  }
 
   @Test func `opposite subscription changes cancel out`() {
     let feed = StreamFeed()

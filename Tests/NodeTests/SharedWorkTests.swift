@@ -88,14 +88,6 @@ import Wire
     #expect(actions.allSatisfy { if case .respond = $0 { true } else { false } })
   }
 
-  @Test func `the stream backlog is limited by size and age`() {
-    var backlog = StreamBacklog<Void>()
-    for time in 0..<Int64(100) { backlog.append((), bytes: 1 << 20, at: time) }
-    #expect((backlog.start, backlog.end) == (36, 100))
-    backlog.trim(before: 0, at: StreamBacklog<Void>.ageMax + 90)
-    #expect(backlog.start == 90)
-  }
-
   @Test func `a long step is reported for 30 to 60 seconds`() {
     let longest = LongestStep()
     let steps: [(duration: Int64, second: Int64)] = [(9, 29), (2, 59), (1, 60), (0, 120)]

@@ -8,6 +8,7 @@
 import Market
 import Schema
 import Support
+import Wire
 
 /// One payload of one stream.
 public struct StreamMessage: Sendable {
@@ -23,16 +24,10 @@ public struct StreamMessage: Sendable {
     self.number = number
   }
 
-  /// Wraps the payload as `{"stream":"...","data":...}`. This copies it, so call it once for all
-  /// combined connections.
+  /// Wraps the payload as `{"stream":"...","data":...}`.
   public func combined() -> [UInt8] {
-    var json = JSONWriter(capacity: payload.count + 64)
-    json.object {
-      $0.field("stream", key.name)
-      $0.key("data")
-      $0.raw(payload)
-    }
-    return json.bytes
+    let envelope = Envelope.stream(key.name)
+    return Packer.bytes(payload.count + envelope.bytesMax) { envelope.write(payload[...], to: &$0) }
   }
 }
 

@@ -21,7 +21,7 @@ public struct UserDataPermit: Equatable, Sendable {
 
   public let origin: Origin
   /// The API key on which the permit depends.
-  let key: KeyID
+  public let key: KeyID
   /// The permit's own expiry in cluster time; `Int64.max` for none.
   let end: Int64
 
@@ -49,7 +49,7 @@ public struct UserDataPermit: Equatable, Sendable {
 
 /// The revocation of an API key, a session, or some of an API key's listen keys.
 public struct Revocation: Equatable, Sendable {
-  let key: KeyID
+  public let key: KeyID
   /// If set, only listen keys issued up to this time are revoked.
   let listenKeysUntil: Int64?
 

@@ -45,17 +45,20 @@ public struct UserDataSubscription: Sendable {
   /// client is too slow, and the subscription switches to pages from this event on.
   public mutating func accepts(_ number: EventNumber, hasCapacity: Bool = true) -> Bool {
     guard !isBehind, number > last else { return false }
-    if hasCapacity {
-      last = number
-      return true
-    }
+    if hasCapacity { last = number } else { fallBehind(at: number) }
+    return hasCapacity
+  }
+
+  /// Switches to pages because this live event and possibly later ones will not arrive.
+  public mutating func fallBehind(at number: EventNumber) {
+    guard !isBehind else { return }
     isBehind = true
+    guard number > last else { return }
     // Step back by one event number, so that the next page begins with this event.
     last =
       number.ordinal > 0
       ? EventNumber(index: number.index, ordinal: number.ordinal - 1)
       : EventNumber(index: number.index - 1, ordinal: .max)
-    return false
   }
 
   /// Adds another permit for the same account.

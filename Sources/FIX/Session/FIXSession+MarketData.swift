@@ -24,9 +24,6 @@ struct PendingSnapshot {
 }
 
 extension FIXSession {
-  /// Whether updates must wait until the client has read more.
-  public var isFull: Bool { backlog > Self.bufferedBytesMax }
-
   /// Handles an update of a symbol that the session watches.
   public func deliver(_ update: MarketUpdate, of symbol: SymbolID) {
     guard let streams = subscriptions.bySymbol[symbol] else { return }

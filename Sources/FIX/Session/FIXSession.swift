@@ -99,6 +99,8 @@ public final class FIXSession {
   public var clock: Clock
   /// The bytes that the connection has taken from `output` and not yet sent. Set by the connection.
   public var unsentBytes = 0
+  /// Whether the client must read its output before the node has room for more. Set by the connection.
+  public var isOutputScarce = false
   /// Whether this node has caught up with its cluster. Set by the connection.
   public var isServing = true
   /// Whether an operator has drained this node. Set by the connection.
@@ -195,7 +197,10 @@ public final class FIXSession {
 
   /// Whether the client keeps up well enough for reports, pages and snapshots. The rest of the
   /// buffer is left for answers, so that a slow reader can still cancel orders.
-  var keepsUp: Bool { backlog < Self.bufferedBytesMax / 2 }
+  var keepsUp: Bool { backlog < Self.bufferedBytesMax / 2 && !isOutputScarce }
+
+  /// The answers and reports that wait for something other than the client.
+  public var heldBytes: Int { responses.bytes + (reports?.early.count ?? 0) }
 
   // MARK: Events
 

@@ -24,6 +24,9 @@ struct ResponseQueue {
   /// The highest log index among the requests already released.
   private var released: UInt64 = 0
 
+  /// The size of the answers that have not been released.
+  private(set) var bytes = 0
+
   var count: Int { entries.count - head }
 
   /// Adds a request and returns its number.
@@ -33,7 +36,10 @@ struct ResponseQueue {
   }
 
   /// Adds an answer that is already known.
-  mutating func append(_ lines: [UInt8]) { entries.append(Entry(lines: lines)) }
+  mutating func append(_ lines: [UInt8]) {
+    entries.append(Entry(lines: lines))
+    bytes += lines.count
+  }
 
   /// Returns the request with this number if it awaits its outcome.
   func request(_ number: UInt64) -> FIXRequest? {
@@ -44,6 +50,7 @@ struct ResponseQueue {
   /// Records the answer to a pending request. `lines` is empty if the reports are the answer.
   mutating func complete(_ number: UInt64, _ lines: [UInt8], index: UInt64) {
     entries[Int(number - first)] = Entry(lines: lines, index: index)
+    bytes += lines.count
   }
 
   /// Returns the next answer that may be sent, given that all reports up to log index `reported`
@@ -53,6 +60,8 @@ struct ResponseQueue {
       released = max(released, entries[head].index)
       let lines = entries[head].lines
       guard lines.isEmpty || released <= reported else { return nil }
+      entries[head].lines = []
+      bytes -= lines.count
       head += 1
       if head == entries.count || head == Self.countMax {
         entries.removeSubrange(..<head)

@@ -73,7 +73,7 @@ extension AdminService {
   private func labelledLines(_ status: ReplicaStatus) -> String {
     peerLines(status) + lagLines(status) + shedLines(status)
       + shared.stateMetrics.text(at: shared.clusterTime)
-      + limitLines + shared.bans.metrics
+      + limitLines + outputLines + shared.bans.metrics
   }
 
   private var storeGauges: [(name: String, help: String, value: String)] {

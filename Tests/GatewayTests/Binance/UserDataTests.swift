@@ -301,6 +301,24 @@ import Testing
     #expect(replaced.isClaimed)
   }
 
+  @Test func `a subscriber that misses live events from one that it has had reads the later ones`()
+    throws
+  {
+    let venue = try Venue()
+    for side in ["SELL", "BUY"] {
+      #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=\(side)").status == 200)
+    }
+    let live = try Self.received(venue, 1001, skipped: 0)
+    let numbers = Self.fields(live, "sequence").compactMap { EventMark($0)?.number }
+    var subscription = UserDataSubscription(
+      account: AccountID(1001), permit: Self.permit, unit: .millisecond)
+    _ = subscription.accepts(numbers[1])
+    subscription.fallBehind(at: numbers[0])
+    #expect(subscription.isBehind)
+    let page = try subscription.take(subscription.nextPage(venue.model))
+    #expect(try page.map { try JSONValue.parse(Array($0)) } == Array(live[2...]))
+  }
+
   @Test func `a slow subscriber switches to pages at the first event that did not fit`()
     throws
   {

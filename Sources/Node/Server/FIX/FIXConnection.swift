@@ -2,7 +2,7 @@
 //
 // Invariants: each chunk of the session's output is one write, and so one TLS record; the socket is
 // flushed once per event loop iteration and not read while the session is paused.
-// Not here: the protocol (the FIX module), reports and market data (FIXHub).
+// Not here: the protocol (the FIX module), reports (FIXHub), market data (Fanout).
 
 import FIX
 import Gateway
@@ -12,7 +12,7 @@ import NIOCore
 import Schema
 
 /// The last handler of a FIX pipeline.
-final class FIXConnection: ChannelDuplexHandler, ResponseSink {
+final class FIXConnection: ChannelDuplexHandler, ResponseSink, StreamSink, MeteredConnection {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
@@ -30,10 +30,10 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   private var isAdvancing = false
   private var isReadPending = false
   private var needsFlush = false
-  /// The next update in the hub's backlog, or `nil` if the client is not behind.
-  var backlogPosition: Int?
-  /// The end of the backlog when the session last began to watch each symbol.
-  var watchedSince: [SymbolID: Int] = [:]
+  let meter: OutputMeter
+  let subscriber = Subscriber()
+  /// The number of streams that the session has on each symbol.
+  var streamCounts: [SymbolID: Int] = [:]
   /// The access log records of pending requests, by request number.
   private var records: [UInt64: AccessRecord] = [:]
 
@@ -43,6 +43,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   ) {
     self.loop = loop
     self.shared = shared
+    meter = OutputMeter(loop)
     runner = client.runner
     session = FIXSession(
       port, from: address, gateway: client.fix,
@@ -58,10 +59,13 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     let most = FIXSession.bufferedBytesMax
     let mark = ChannelOptions.Types.WriteBufferWaterMark(low: most / 8, high: most / 4)
     try? context.channel.syncOptions?.setOption(.writeBufferWaterMark, value: mark)
+    meter.attach(context.channel, owner: self)
+    subscriber.sink = self
     loop.fix.add(self)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) {
+    meter.detach()
     self.context = nil
     update { $0.disconnected() }
   }
@@ -89,12 +93,6 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
     if context.channel.isWritable { update { _ in measureBacklog() } }
-    if context.channel.isWritable, backlogPosition != nil {
-      // This can be called from a flush within `catchUp`, which must not nest.
-      context.eventLoop.assumeIsolated().execute { [self] in
-        update { _ in loop.fix.catchUp(self) }
-      }
-    }
     context.fireChannelWritabilityChanged()
   }
 
@@ -102,20 +100,23 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
 
   /// Calls `change` at the current time, and then carries out the consequences.
   func update(_ change: (FIXSession) -> Void) {
-    readClock()
+    refresh()
     change(session)
     advance()
   }
 
-  func readClock() {
+  /// Tells the session the time, and whether the node has room for its output.
+  func refresh() {
+    session.isOutputScarce = meter.isBlocked && loop.budget.isScarce
     session.clock = FIXSession.Clock(time: shared.clusterTime, uptime: SystemClock.monotonic())
   }
 
   /// Enforces the session's timeouts. Called once a second.
   func sweep(now: Int64) {
+    meter.sweep()
+    loop.fanout.checkLag(of: subscriber, at: now)
     update { session in
       measureBacklog()
-      loop.fix.catchUp(self)
       session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
       // A client that has not logged on gets the reason in the response to its Logon.
@@ -148,6 +149,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
       session.advance()
     }
     isAdvancing = false
+    meter.retainedBytes = session.heldBytes
     if session.output.count > 0, !needsFlush {
       needsFlush = true
       loop.flushLater(self)
@@ -213,11 +215,26 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     advance()
   }
 
-  /// Sends an update, or without one the symbol's status.
-  func deliver(_ update: MarketUpdate?, of symbol: SymbolID) {
+  var unflushedBytes: Int { session.output.count }
+
+  func take(_ message: Broadcast) {
+    guard case .update(let symbol, let update) = message.content else {
+      preconditionFailure("a FIX session subscribes only to updates")
+    }
+    if session.output.count == 0 { refresh() }
     if let update { session.deliver(update, of: symbol) } else { session.reportStatus(of: symbol) }
-    flushBurst()
   }
+
+  func miss(from message: Broadcast) { preconditionFailure("market data cannot be replayed") }
+
+  func closeAfterGap(isSlow: Bool) { update { isSlow ? $0.closeSlowReader() : $0.endAfterLoss() } }
+
+  func outputDrained() {
+    loop.fanout.wake(subscriber)
+    update { _ in measureBacklog() }
+  }
+
+  func willBeReset() { update { $0.closeSlowReader() } }
 
   /// Flushes without waiting for the end of the iteration if much output has accumulated.
   func flushBurst() {
@@ -229,8 +246,10 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     // A write can call back into this handler, so it must not happen while the output is accessed.
     session.output.drain { chunks.append(ByteBuffer(bytes: $0)) }
     guard let context, let last = chunks.popLast() else { return promise?.succeed() ?? () }
+    meter.wrote(chunks.reduce(last.readableBytes) { $0 + $1.readableBytes })
     for chunk in chunks { context.write(Self.wrapOutboundOut(chunk), promise: nil) }
     context.writeAndFlush(Self.wrapOutboundOut(last), promise: promise)
+    meter.flushed()
     measureBacklog()
   }
 
@@ -242,7 +261,6 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func close() {
-    backlogPosition = nil
     loop.fix.remove(self)
     guard let channel = context?.channel else { return }
     let written = channel.eventLoop.makePromise(of: Void.self)

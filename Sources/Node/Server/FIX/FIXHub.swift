@@ -1,13 +1,11 @@
 // Routes reports and market updates from the publisher to the FIX sessions of each event loop.
 //
-// Invariants: deliveries reach a loop in order with the publisher's responses, which pages and
-// snapshots rely on; the queue to a loop is bounded, and sessions that would miss a message are
-// logged out.
-// Not here: rendering (the FIX module), sockets (FIXConnection).
+// Invariants: reports reach a loop in order with the publisher's responses, which pages rely on; the queue to a loop is
+// bounded, and sessions that would miss a message are logged out.
+// Not here: rendering (the FIX module), sending market data (Fanout), sockets (FIXConnection).
 
 import FIX
 import Market
-import NIOCore
 import Schema
 import Synchronization
 
@@ -35,35 +33,56 @@ final class FIXFeed: Sendable {
       return last?.isWanted == true
     }
     guard !batch.items.isEmpty else { return }
-    for loop in loops { loop.fix.publish(batch) }
+    let queued = QueuedReports(batch, loops[0].budget)
+    for loop in loops { loop.fix.publish(queued) }
   }
 
   /// Passes the updates of watched symbols to the loops. Called by the publisher.
   func publish(_ updates: [MarketUpdate], to loops: [LoopState]) {
     let wanted = symbols.withLock { $0 }
     guard !wanted.isEmpty else { return }
-    let watched = updates.filter { update in update.symbol.map { wanted[$0] != nil } ?? false }
-    guard !watched.isEmpty else { return }
-    for loop in loops { loop.fix.publish(watched) }
+    loops.publish(
+      updates.compactMap { update in
+        update.symbol.flatMap { wanted[$0] == nil ? nil : .update($0, update) }
+      })
   }
+}
+
+/// Reports that count towards the budget until every event loop has sent them.
+private final class QueuedReports: Sendable {
+  let batch: ReportBatch
+  private let budget: OutputBudget
+
+  init(_ batch: ReportBatch, _ budget: OutputBudget) {
+    self.batch = batch
+    self.budget = budget
+    budget.changeMessages(by: batch.size)
+  }
+
+  deinit { budget.changeMessages(by: -batch.size) }
 }
 
 /// The FIX connections of one event loop and their subscriptions.
 final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
-  private let loop: any EventLoop
+  /// The reports that may wait for a loop: several seconds of a busy exchange's output.
+  private static let queuedBytesMax = 32 << 20
+  /// The reports of one step.
+  private static let stepReports = 16
+
   private let feed: FIXFeed
+  private let fanout: Fanout
+  private let work: LoopWork
   private var connections: Set<FIXConnection> = []
   private var followers: [AccountID: Set<FIXConnection>] = [:]
-  /// The number of streams that each connection has on a symbol.
-  private var watchers: [SymbolID: [FIXConnection: Int]] = [:]
-  /// An item without an update stands for a change of status.
-  private var backlog = StreamBacklog<(symbol: SymbolID, update: MarketUpdate?)>()
+  /// The connections that have had a part of the current batch of reports.
+  private var touched: Set<FIXConnection> = []
   private let openCount = Atomic<Int>(0)
   private let queuedBytes = Atomic<Int>(0)
 
-  init(loop: any EventLoop, feed: FIXFeed) {
-    self.loop = loop
+  init(feed: FIXFeed, fanout: Fanout, work: LoopWork) {
     self.feed = feed
+    self.fanout = fanout
+    self.work = work
   }
 
   /// The number of open connections. Thread-safe.
@@ -75,6 +94,7 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   }
 
   func remove(_ connection: FIXConnection) {
+    fanout.stop(connection.subscriber)
     connections.remove(connection)
     openCount.store(connections.count, ordering: .releasing)
   }
@@ -87,141 +107,73 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   }
 
   func watch(_ symbol: SymbolID, _ connection: FIXConnection, change: Int) {
-    if watchers[symbol]?[connection] == nil { connection.watchedSince[symbol] = backlog.end }
-    watchers[symbol, default: [:]].adjust(connection, by: change)
-    if watchers[symbol]?.isEmpty == true { watchers[symbol] = nil }
+    connection.streamCounts.adjust(symbol, by: change)
+    if connection.streamCounts[symbol] == nil {
+      fanout.unsubscribe(connection.subscriber, from: .symbol(symbol))
+    } else {
+      fanout.subscribe(connection.subscriber, to: .symbol(symbol))
+    }
     feed.watch(symbol, change: change)
   }
 
-  func sweep(now: Int64) {
-    backlog.trim(before: connections.compactMap(\.backlogPosition).min() ?? backlog.end, at: now)
-    for connection in connections { connection.sweep(now: now) }
-  }
+  func sweep() { visitAll { $0.sweep(now: SystemClock.monotonic()) } }
 
-  /// Sends a session what it has missed, while it can take more. Logs it out if an update is no longer kept.
-  func catchUp(_ connection: FIXConnection) {
-    while let position = connection.backlogPosition {
-      guard position >= backlog.start else {
-        connection.backlogPosition = nil
-        return connection.session.closeSlowReader()
-      }
-      guard !connection.session.isFull else { return }
-      connection.backlogPosition = position + 1 < backlog.end ? position + 1 : nil
-      let (symbol, update) = backlog[position]
-      if connection.watchedSince[symbol] ?? .max <= position {
-        connection.deliver(update, of: symbol)
-      }
-    }
-  }
-
-  /// Sends an update or the status to a symbol's watchers, and keeps it for those that are behind.
-  private func deliver(
-    _ update: MarketUpdate?, of symbol: SymbolID, _ touched: inout Set<FIXConnection>
-  ) {
-    var isKept = false
-    for connection in (watchers[symbol] ?? [:]).keys {
-      if touched.insert(connection).inserted { connection.readClock() }
-      if connection.backlogPosition != nil || connection.session.isFull {
-        connection.backlogPosition = connection.backlogPosition ?? backlog.end
-        isKept = true
-      } else {
-        connection.deliver(update, of: symbol)
-      }
-    }
-    if isKept {
-      backlog.append((symbol, update), bytes: Self.size(of: update), at: SystemClock.monotonic())
-    }
-  }
-
-  func announceShutdown() {
-    for connection in connections { connection.update { $0.announceShutdown() } }
-  }
+  func announceShutdown() { visitAll { $0.update { $0.announceShutdown() } } }
 
   /// Logs every session out after its pending requests.
-  func closeAll(reason: String) {
-    for connection in connections { connection.update { $0.end(reason: reason) } }
-  }
+  func closeAll(reason: String) { visitAll { $0.update { $0.end(reason: reason) } } }
 
-  // MARK: Delivery
-
-  /// Lets the sessions that watch a symbol report its status. Thread-safe.
-  func reportStatus(of symbol: SymbolID) {
-    loop.execute { [self] in
-      var touched: Set<FIXConnection> = []
-      deliver(nil, of: symbol, &touched)
-      finish(touched)
+  private func visitAll(_ visit: @escaping (FIXConnection) -> Void) {
+    work.add(.sweeps, each: connections) {
+      visit($0)
+      $0.flushIfNeeded()
     }
   }
 
-  fileprivate func publish(_ batch: ReportBatch) {
-    enqueue(bytes: batch.size) { [self] in
-      var touched: Set<FIXConnection> = []
-      // Consecutive reports often belong to one account, whose sessions are looked up only once.
-      var (account, connections) = (AccountID?.none, [FIXConnection]())
-      for item in batch.items {
-        if item.account != account {
-          account = item.account
-          connections.removeAll(keepingCapacity: true)
-          connections += followers[item.account] ?? []
-          for connection in connections where touched.insert(connection).inserted {
-            connection.readClock()
-          }
-        }
-        for connection in connections {
-          connection.session.deliver(item, of: batch)
-          connection.flushBurst()
-        }
-      }
-      for connection in touched { connection.session.finish(batch) }
-      finish(touched)
-    } orLose: {
-      let accounts = Set(batch.items.map(\.account))
-      return { [self] in accounts.flatMap { followers[$0] ?? [] } }
-    }
-  }
+  // MARK: Reports
 
-  /// Estimates the memory of an update.
-  private static func size(of update: MarketUpdate?) -> Int {
-    guard case .depth(let diff) = update else { return 128 }
-    return 128 + 16 * (diff.bids.count + diff.asks.count)
-  }
-
-  fileprivate func publish(_ updates: [MarketUpdate]) {
-    enqueue(bytes: updates.reduce(0) { $0 + Self.size(of: $1) }) { [self] in
-      var touched: Set<FIXConnection> = []
-      for update in updates {
-        if let symbol = update.symbol { deliver(update, of: symbol, &touched) }
-      }
-      finish(touched)
-    } orLose: {
-      let symbols = Set(updates.compactMap(\.symbol))
-      return { [self] in symbols.flatMap { (watchers[$0] ?? [:]).keys } }
-    }
-  }
-
-  /// Runs `deliver` on the loop. If too much is queued, calls `lose` instead, whose result lists the
-  /// connections to log out. That result must not retain the messages.
-  private func enqueue(
-    bytes: Int, _ deliver: @escaping @Sendable () -> Void,
-    orLose lose: () -> @Sendable () -> [FIXConnection]
-  ) {
+  /// Queues reports for the loop. If too many wait, the sessions of their accounts are logged out instead.
+  fileprivate func publish(_ queued: QueuedReports) {
     guard count > 0 else { return }
-    guard queuedBytes.load(ordering: .relaxed) <= StreamQueue.bytesMax else {
-      let affected = lose()
-      return loop.execute {
-        for connection in affected() { connection.update { $0.endAfterLoss() } }
+    guard queuedBytes.load(ordering: .relaxed) <= Self.queuedBytesMax else {
+      let accounts = Array(Set(queued.batch.items.map(\.account)))
+      return work.post(.published) { [self] position in
+        for connection in followers[accounts[position]] ?? [] {
+          connection.update { $0.endAfterLoss() }
+        }
+        return position + 1 < accounts.count ? .more : .done
       }
     }
-    queuedBytes.wrappingAdd(bytes, ordering: .relaxed)
-    loop.execute { [self] in
-      queuedBytes.wrappingSubtract(bytes, ordering: .relaxed)
-      deliver()
+    queuedBytes.wrappingAdd(queued.batch.size, ordering: .relaxed)
+    work.post(.published) { [self] step in
+      let batch = queued.batch
+      let items = batch.items.dropFirst(step * Self.stepReports).prefix(Self.stepReports)
+      if !items.isEmpty { deliver(items, of: batch) }
+      guard items.endIndex == batch.items.count else { return .more }
+      // Each connection is flushed at the end of the turn.
+      if let connection = touched.popFirst() { connection.update { $0.finish(batch) } }
+      guard touched.isEmpty else { return .more }
+      queuedBytes.wrappingSubtract(batch.size, ordering: .relaxed)
+      return .done
     }
   }
 
-  /// Carries out the effects of a delivery. Each connection is flushed at the end of the iteration.
-  private func finish(_ touched: Set<FIXConnection>) {
-    for connection in touched { connection.advance() }
+  private func deliver(_ items: ArraySlice<ReportBatch.Item>, of batch: ReportBatch) {
+    // Consecutive reports often belong to one account, whose sessions are looked up only once.
+    var (account, connections) = (AccountID?.none, Set<FIXConnection>())
+    for item in items {
+      if item.account != account {
+        (account, connections) = (item.account, followers[item.account] ?? [])
+        for connection in connections {
+          touched.insert(connection)
+          connection.refresh()
+        }
+      }
+      for connection in connections {
+        connection.session.deliver(item, of: batch)
+        connection.flushBurst()
+      }
+    }
   }
 }
 
@@ -232,7 +184,7 @@ extension FIXConnection: Hashable {
 
 extension Dictionary where Value == Int {
   /// Adjusts a key's count, and removes the key when it reaches zero.
-  fileprivate mutating func adjust(_ key: Key, by change: Int) {
+  mutating func adjust(_ key: Key, by change: Int) {
     let sum = (self[key] ?? 0) + change
     self[key] = sum > 0 ? sum : nil
   }

@@ -4,7 +4,7 @@
 // one rejection. A response is sent only after all earlier ones. Parts decoded while the connection
 // is full wait in `parked`, and the gate then forwards no more bytes. Input after a rejection is
 // ignored.
-// Not here: request handling (services), timeouts (LoopState).
+// Not here: request handling (services).
 
 import Gateway
 import NIOCore
@@ -21,7 +21,9 @@ protocol HTTPService: AnyObject, Sendable {
 }
 
 /// The last handler of an HTTP pipeline.
-final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, ResponseSink {
+final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, ResponseSink,
+  MeteredConnection
+{
   typealias InboundIn = HTTPServerRequestPart
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
@@ -84,17 +86,17 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var wasPaused = false
 
   /// When the first byte of the current request arrived; `nil` between requests.
-  private(set) var requestStart: Int64?
+  private var requestStart: Int64?
   /// The time of the last read or write.
-  private(set) var lastActive: Int64
-  /// When the client stopped reading responses.
-  private(set) var blockedSince: Int64?
+  private var lastActive: Int64
+  let meter: OutputMeter
 
   init(service: any HTTPService, site: WebSite?, loop: LoopState, permit: ConnectionPermit?) {
     self.site = site
     self.permit = permit
     self.service = service
     self.loop = loop
+    meter = OutputMeter(loop)
     lastActive = SystemClock.monotonic()
   }
 
@@ -103,6 +105,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
     address = ClientAddress(context.remoteAddress?.ipAddress ?? "")
+    meter.attach(context.channel, owner: self)
     loop.add(self)
   }
 
@@ -111,6 +114,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     // Break the reference cycles.
     gate = nil
     upgradeContext = nil
+    early.removeAll()
+    meter.detach()
     loop.remove(self)
   }
 
@@ -122,6 +127,22 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Closes the connection without a response.
   func close() { context?.close(promise: nil) }
+
+  /// Enforces the timeouts. Called once a second.
+  func sweep(now: Int64) {
+    meter.sweep()
+    if meter.isBlocked {
+      if meter.stallTime(at: now) > HTTPLimits.writeMicroseconds { close() }
+    } else if let requestStart, !isPaused, now - requestStart > HTTPLimits.requestMicroseconds {
+      close()
+    } else if !isBusy, now - lastActive > HTTPLimits.idleMicroseconds {
+      close()
+    }
+  }
+
+  func outputDrained() { lastActive = SystemClock.monotonic() }
+
+  func willBeReset() { stopReading() }
 
   /// Whether any request is pending.
   var isBusy: Bool { !slots.isEmpty || !parked.isEmpty }
@@ -352,7 +373,13 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     // A program may half-close and still read, but a browser has given up its request.
     let isAbandoned =
       slots.count == 1 && slots.first?.headers?.contains(name: "sec-fetch-mode") == true
-    if !isBusy && !isRejected || isAbandoned { context.close(promise: nil) }
+    if isAbandoned { return close() }
+    guard !isBusy, !isRejected else { return }
+    // The last responses may still wait for the socket.
+    let channel = context.channel
+    context.writeAndFlush(Self.wrapOutboundOut(ByteBuffer())).whenComplete { _ in
+      channel.close(promise: nil)
+    }
   }
 
   /// Sends an error after the pending responses, then closes the connection.
@@ -389,11 +416,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private func complete(_ number: UInt64, _ response: HTTPResponse) {
     guard isPending(number) else { return }
     guard number == firstSlot else {
+      guard context != nil else { return }
       early[number] = response
+      meter.retainedBytes += response.content.expectedBytes
       return
     }
     var keepsAlive = writeFirst(response)
     while keepsAlive, !early.isEmpty, let next = early.removeValue(forKey: firstSlot) {
+      meter.retainedBytes -= next.content.expectedBytes
       keepsAlive = writeFirst(next)
     }
     if unflushedBytes >= HTTPLimits.unflushedBytes { flushIfNeeded() }
@@ -414,14 +444,17 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     let bytes = response.encoded(
       date: loop.clock.header, keepAlive: keepAlive, omitBody: slot.omitBody)
     unflushedBytes += bytes.readableBytes
+    meter.wrote(bytes.readableBytes)
     guard keepAlive else {
       stopReading()
       slots.removeAll()
       early.removeAll()
+      meter.retainedBytes = 0
       let channel = context.channel
       context.writeAndFlush(Self.wrapOutboundOut(bytes)).whenComplete { _ in
         LingeringClose.close(channel)
       }
+      meter.flushed()
       return false
     }
     context.write(Self.wrapOutboundOut(bytes), promise: nil)
@@ -433,6 +466,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     guard unflushedBytes > 0 else { return }
     unflushedBytes = 0
     context?.flush()
+    meter.flushed()
   }
 
   func channelReadComplete(context: ChannelHandlerContext) {
@@ -477,7 +511,6 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
-    blockedSince = context.channel.isWritable ? nil : SystemClock.monotonic()
     resume()
     context.fireChannelWritabilityChanged()
   }

@@ -36,6 +36,19 @@ enum Delivery: Sendable {
       ticket
     }
   }
+
+  var isCompletion: Bool {
+    if case .completion = self { true } else { false }
+  }
+
+  /// The size of a rendered response.
+  var responseBytes: Int {
+    switch self {
+    case .response(_, let response), .next(_, .respond(let response)):
+      response.content.expectedBytes
+    default: 0
+    }
+  }
 }
 
 extension WriteOutcome {
@@ -65,6 +78,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   static let ticketsMax = 16_384
   /// The number of additional tickets that only cancels and operators' requests may use.
   private static let ticketsReserved = 4096
+  /// The outcomes of writes that one step completes.
+  private static let stepOutcomes = 64
 
   /// Describes how a pending request continues when its result arrives.
   enum Waiting {
@@ -101,14 +116,14 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private let waitingCount = Atomic<Int>(0)
   let streams: StreamHub
   let fix: FIXHub
-  private let published = StreamQueue()
-  /// Bytes of user data queued for this loop.
-  private let userDataBytes = Atomic<Int>(0)
+  let budget: OutputBudget
+  let work: LoopWork
+  let fanout: Fanout
   let clock = HeaderClock()
 
   init(
     loop: any EventLoop, index: Int, metrics: Metrics, requests: RequestLog, feed: StreamFeed,
-    tracer: Tracer? = nil
+    budget: OutputBudget = OutputBudget(), tracer: Tracer? = nil
   ) {
     precondition(index < Self.loopsMax, "too many event loops")
     self.loop = loop
@@ -116,8 +131,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     self.metrics = metrics
     self.requests = requests
     self.tracer = tracer
-    streams = StreamHub(feed: feed, metrics: metrics)
-    fix = FIXHub(loop: loop, feed: feed.fix)
+    self.budget = budget
+    work = LoopWork(loop)
+    fanout = Fanout(loop, work, budget)
+    streams = StreamHub(feed: feed, fanout: fanout, work: work, metrics: metrics)
+    fix = FIXHub(feed: feed.fix, fanout: fanout, work: work)
+    work.endTurn = { [weak self] in self?.flushDirty() }
   }
 
   /// Returns the index of the loop that issued a ticket.
@@ -223,44 +242,34 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// Completes a ticket whose work could not be queued.
   func completeUnqueued(_ delivery: Delivery) { complete(delivery) }
 
-  /// Delivers results to their connections in one iteration. Thread-safe.
+  /// Delivers results to their connections. Thread-safe.
   func deliver(_ deliveries: [Delivery]) {
     guard !deliveries.isEmpty else { return }
-    loop.execute { [self] in
-      for delivery in deliveries { self.complete(delivery) }
-      self.flushDirty()
+    guard !deliveries.contains(where: \.isCompletion) else { return deliver(outcomes: deliveries) }
+    budget.changeResponses(by: deliveries.reduce(0) { $0 + $1.responseBytes })
+    work.post(.published) { [self] position in
+      budget.changeResponses(by: -deliveries[position].responseBytes)
+      complete(deliveries[position])
+      return position + 1 < deliveries.count ? .more : .done
     }
   }
 
-  /// Delivers market stream messages to this loop's subscribers. Thread-safe.
-  func publish(_ messages: [StreamMessage]) {
-    guard published.add(messages) else { return }
-    loop.execute { [self] in
-      let waiting = self.published.take()
-      self.streams.deliver(waiting.messages)
-      self.streams.disconnectSubscribers(of: waiting.lost)
-      self.flushDirty()
+  /// Delivers the core thread's results, which are small and never wait behind the publisher's.
+  private func deliver(outcomes: [Delivery]) {
+    work.post(.outcomes) { [self] step in
+      let end = min((step + 1) * Self.stepOutcomes, outcomes.count)
+      for position in step * Self.stepOutcomes..<end { complete(outcomes[position]) }
+      return end < outcomes.count ? .more : .done
     }
   }
 
-  /// Delivers user data to this loop's subscribers, in order with responses, because replay pages
-  /// must cover the live events skipped before them. If too much is queued, the subscribers are
-  /// disconnected. Thread-safe.
-  func deliver(_ batch: UserDataBatch) {
-    let bytes = batch.messages.reduce(0) { $0 + $1.payload.count }
-    let waiting = userDataBytes.wrappingAdd(bytes, ordering: .relaxed).newValue
-    guard waiting <= StreamQueue.bytesMax else {
-      userDataBytes.wrappingSubtract(bytes, ordering: .relaxed)
-      let (lost, revocations) = (Set(batch.messages.map(\.key)), batch.revocations)
-      return loop.execute { [self] in
-        self.streams.disconnectSubscribers(of: lost)
-        for (_, revocation) in revocations { self.streams.revoke(revocation) }
-      }
-    }
-    loop.execute { [self] in
-      self.userDataBytes.wrappingSubtract(bytes, ordering: .relaxed)
-      self.streams.deliver(userData: batch)
-      self.flushDirty()
+  /// Adds stream messages for this loop's subscribers. They never overtake an earlier response, because the live
+  /// messages that follow a replay page or a snapshot would then be skipped. Thread-safe.
+  func publish(_ messages: [Broadcast]) {
+    guard !messages.isEmpty else { return }
+    work.post(.published) { [self] position in
+      fanout.add(messages[position])
+      return position + 1 < messages.count ? .more : .done
     }
   }
 
@@ -356,32 +365,23 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// Starts checking for timed-out connections and requests once a second.
   func startSweeping() {
     loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
-      self.sweep(now: SystemClock.monotonic())
+      // An overloaded loop may not have finished the last sweep.
+      if work.isIdle(.sweeps) { sweep(now: SystemClock.monotonic()) }
     }
   }
 
   private func sweep(now: Int64) {
-    for connection in Array(connections.values) {
-      if let since = connection.blockedSince, now - since > HTTPLimits.writeMicroseconds {
-        connection.close()
-      } else if let start = connection.requestStart, !connection.isPaused,
-        now - start > HTTPLimits.requestMicroseconds
-      {
-        connection.close()
-      } else if !connection.isBusy, now - connection.lastActive > HTTPLimits.idleMicroseconds {
-        connection.close()
-      }
-    }
+    work.add(.sweeps, each: connections.values) { $0.sweep(now: SystemClock.monotonic()) }
     failPending(dueBefore: now)
-    streams.sweep(now: now)
-    fix.sweep(now: now)
-    flushDirty()
+    streams.sweep()
+    fix.sweep()
+    fanout.sweep()
   }
 
   /// Fails the pending requests whose deadline is before `time`, oldest first.
   private func failPending(dueBefore time: Int64) {
-    for ticket in waiting.tickets(dueBefore: time) {
-      guard let continuation = waiting.remove(ticket) else { continue }
+    work.add(.outcomes, each: waiting.tickets(dueBefore: time)) { [self] ticket in
+      guard let continuation = waiting.remove(ticket) else { return }
       waitingCount.store(pendingRequests - 1, ordering: .relaxed)
       fail(continuation)
     }
@@ -389,17 +389,13 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Fails all pending requests with an unknown outcome, at the end of a shutdown.
   func failPendingRequests() {
-    loop.execute { [self] in
-      self.failPending(dueBefore: .max)
-      self.flushDirty()
-    }
+    loop.execute { [self] in failPending(dueBefore: .max) }
   }
 
   /// Closes idle connections and all WebSockets and FIX sessions, at the end of a shutdown.
   func closeIdle() {
     loop.execute { [self] in
-      let idle = self.connections.values.filter { !$0.isBusy }
-      for connection in idle { connection.close() }
+      work.add(.sweeps, each: connections.values) { if !$0.isBusy { $0.close() } }
       self.streams.closeAll(reason: "Server shutdown")
       self.fix.closeAll(reason: "This server is stopping. Use another server.")
     }

@@ -6,13 +6,6 @@ import BinanceAPI
 import Market
 import Schema
 
-/// The user data of an applied batch.
-struct UserDataBatch: Sendable {
-  var messages: [StreamMessage] = []
-  /// The revocations in log order, each with the number of messages that precede it.
-  var revocations: [(position: Int, revocation: Revocation)] = []
-}
-
 /// Renders stream messages on the publisher thread and passes them to the event loops.
 struct StreamPublisher {
   private let feed: StreamFeed
@@ -31,10 +24,9 @@ struct StreamPublisher {
     feed.fix.publish(updates, to: loops)
     guard !updates.isEmpty, feed.count > 0 else { return }
     takeChanges()
-    var messages: [StreamMessage] = []
-    renderer.render(updates, interest: interest, model: model) { messages.append($0) }
-    guard !messages.isEmpty else { return }
-    for loop in loops { loop.publish(messages) }
+    var messages: [Broadcast.Content] = []
+    renderer.render(updates, interest: interest, model: model) { messages.append(.stream($0)) }
+    loops.publish(messages)
   }
 
   /// Publishes a batch's user data, ahead of any response that reflects the batch.
@@ -43,20 +35,18 @@ struct StreamPublisher {
     guard feed.count > 0 else { return }
     takeChanges()
     guard !followers.isEmpty else { return }
-    var batch = UserDataBatch()
+    var messages: [Broadcast.Content] = []
     followers.render(
-      events, catalog, deliver: { batch.messages.append($0) },
-      revoke: { batch.revocations.append((batch.messages.count, $0)) })
-    guard !batch.messages.isEmpty || !batch.revocations.isEmpty else { return }
-    for loop in loops { loop.deliver(batch) }
+      events, catalog, deliver: { messages.append(.stream($0)) },
+      revoke: { messages.append(.revocation($0)) })
+    loops.publish(messages)
   }
 
   /// Announces the symbols whose trading status has changed. The loops must already see the new catalog.
   func publishStatuses(from old: Catalog, to new: Catalog) {
     guard old.symbols != new.symbols else { return }
-    for symbol in new.symbols where old.symbol(symbol.id)?.status != symbol.status {
-      for loop in loops { loop.fix.reportStatus(of: symbol.id) }
-    }
+    let changed = new.symbols.filter { old.symbol($0.id)?.status != $0.status }
+    loops.publish(changed.map { .update($0.id, nil) })
   }
 
   private mutating func takeChanges() {
@@ -64,5 +54,14 @@ struct StreamPublisher {
       interest.change(key, by: count)
       followers.change(key, by: count)
     }
+  }
+}
+
+extension [LoopState] {
+  /// Passes the same messages to every event loop.
+  func publish(_ contents: [Broadcast.Content]) {
+    guard !contents.isEmpty, let budget = first?.budget else { return }
+    let messages = Broadcast.all(contents, budget)
+    for loop in self { loop.publish(messages) }
   }
 }

@@ -43,16 +43,13 @@ extension ClientService {
     let place = after.flatMap { EventMark($0) }
     if after != nil, place == nil { throw .eventNumber }
     guard let key = listener.flatMap({ self.key(of: $0) }) else { throw .notLoggedOn }
-    guard users.numbers.count < Self.activeMax, users.next < Self.numbersMax else {
+    guard users.count < Self.activeMax, users.next < Self.numbersMax else {
       throw .subscriptionIDsExhausted
     }
     let number = users.next
     let user = UserDataSubscription(
       account: key.account, permit: UserDataPermit(origin, key: key.id), unit: unit, after: place)
-    let began = users.begin(number, user, on: connection) { _, event in
-      Array("{\"subscriptionId\":\(number),\"event\":".utf8) + event + [UInt8(ascii: "}")]
-    }
-    guard began else { throw .alreadySubscribed }
+    try users.begin(number, user, on: connection) { _ in .subscription(number) }
     return number
   }
 

@@ -14,13 +14,13 @@ import Schema
 final class UserDataStreams {
   private struct Listener {
     var subscription: UserDataSubscription
-    /// Wraps an event in this API's message format.
-    let wrap: (UserDataPermit.Origin, [UInt8]) -> [UInt8]
-    /// Whether a page request is pending.
-    var isPagePending = false
+    /// Returns this API's wrapping of an event.
+    let envelope: (UserDataPermit.Origin) -> Envelope
+    /// Whether a page request is queued or pending.
+    var wantsPage = false
 
-    func text(_ event: [UInt8]) -> [UInt8] {
-      subscription.permits.last.map { wrap($0.origin, event) } ?? event
+    func send(_ event: ArraySlice<UInt8>, on connection: WebSocketConnection) {
+      connection.send(event, in: subscription.permits.last.map { envelope($0.origin) } ?? .plain)
     }
   }
 
@@ -31,9 +31,19 @@ final class UserDataStreams {
   /// the sweep interval, a node that is cut off closes them within 10 s.
   private static let leaderlessTimeout: Int64 = 7_000_000
 
+  /// The most pages that a connection reads at once, however many accounts it follows.
+  private static let pagesMax = 4
+
   private let runner: ActionRunner
   private let shared: NodeShared
   private var listeners: [Int: Listener] = [:]
+  /// The subscription id of each stream.
+  private var streams: [StreamKey: Int] = [:]
+  /// The number of permits that depend on each API key or session.
+  private var credentials: [KeyID: Int] = [:]
+  /// The subscriptions that wait for their turn to request a page.
+  private var behind = CircularBuffer<Int>()
+  private var pendingPages = 0
   /// The next subscription id. Ids are never reused.
   private(set) var next = 0
 
@@ -42,37 +52,57 @@ final class UserDataStreams {
     self.shared = shared
   }
 
-  /// The subscribed streams.
-  var keys: [StreamKey] { listeners.values.map(\.subscription.streamKey) }
+  var count: Int { listeners.count }
 
   /// The active subscription ids in ascending order.
   var numbers: [Int] { listeners.keys.sorted() }
 
-  /// Starts a subscription. Returns `false` if the account is already subscribed or a limit closed
-  /// the connection. `wrap` formats each event for sending.
+  /// Starts a subscription.
+  ///
+  /// - Throws: if the account is already subscribed on this connection, or has too many subscriptions on this node.
   func begin(
     _ number: Int, _ subscription: UserDataSubscription, on connection: WebSocketConnection,
-    wrap: @escaping (UserDataPermit.Origin, [UInt8]) -> [UInt8]
-  ) -> Bool {
-    guard !listeners.values.contains(where: { $0.subscription.account == subscription.account })
-    else { return false }
-    listeners[number] = Listener(subscription: subscription, wrap: wrap)
+    envelope: @escaping (UserDataPermit.Origin) -> Envelope
+  ) throws(APIError) {
+    let key = subscription.streamKey
+    guard streams[key] == nil else { throw .alreadySubscribed }
+    guard connection.takeSeat(subscription.account) else { throw AccountSeats.refusal }
+    listeners[number] = Listener(subscription: subscription, envelope: envelope)
+    streams[key] = number
     next = number + 1
     // Subscribe before reading the first page, so that no event is missed in between.
-    guard connection.subscribe(subscription.streamKey) else { return false }
+    guard connection.subscribe(key) else { return }
+    count(subscription.permits, by: 1, on: connection)
     // Revocations are published only for subscribed accounts, so one may have been missed since the caller's check.
     revokeEnded([number], on: connection)
     requestPage(number, on: connection)
-    return true
   }
 
   /// Adds a permit to an account's subscription. Returns `false` if there is none.
-  func add(_ permit: UserDataPermit, to account: AccountID) -> Bool {
+  func add(
+    _ permit: UserDataPermit, to account: AccountID, on connection: WebSocketConnection
+  ) -> Bool {
     guard
       let number = listeners.first(where: { $0.value.subscription.account == account })?.key
     else { return false }
     listeners[number]?.subscription.add(permit)
+    count([permit], by: 1, on: connection)
     return true
+  }
+
+  /// Follows the revocations of exactly the credentials that have a permit.
+  private func count(
+    _ permits: [UserDataPermit], by change: Int, on connection: WebSocketConnection
+  ) {
+    let (fanout, subscriber) = (connection.loop.fanout, connection.subscriber)
+    for key in permits.map(\.key) {
+      credentials.adjust(key, by: change)
+      if credentials[key] == nil {
+        fanout.unsubscribe(subscriber, from: .credential(key))
+      } else {
+        fanout.subscribe(subscriber, to: .credential(key))
+      }
+    }
   }
 
   /// Ends a stream. Returns `false` if no subscription has this id.
@@ -95,12 +125,16 @@ final class UserDataStreams {
       if notifiesClient {
         for origin in gone.map(\.origin) {
           let event = origin.terminationEvent(at: shared.clusterTime, listener.subscription.unit)
-          connection.send(listener.wrap(origin, event))
+          connection.send(event[...], in: listener.envelope(origin))
         }
       }
       let isOver = listener.subscription.permits.isEmpty
       listeners[number] = isOver ? nil : listener
-      if isOver { connection.unsubscribe(listener.subscription.streamKey) }
+      count(gone, by: -1, on: connection)
+      guard isOver else { continue }
+      streams[listener.subscription.streamKey] = nil
+      connection.unsubscribe(listener.subscription.streamKey)
+      connection.releaseSeat(listener.subscription.account)
     }
   }
 
@@ -115,16 +149,22 @@ final class UserDataStreams {
     revoke(some, on: connection) { !$0.isValid(catalog, at: time) }
   }
 
-  /// Returns the text of a live event, or `nil` if a replay page covers it.
-  func text(of message: StreamMessage, on connection: WebSocketConnection) -> [UInt8]? {
-    guard let event = message.number,
-      let number = listeners.first(where: { $0.value.subscription.streamKey == message.key })?.key,
-      listeners[number]?.subscription.accepts(event, hasCapacity: connection.hasCapacity) == true
-    else { return nil }
-    return listeners[number]?.text(message.payload)
+  /// Sends a live event, unless a replay page covers it.
+  func deliver(_ message: StreamMessage, on connection: WebSocketConnection) {
+    guard let event = message.number, let number = streams[message.key],
+      listeners[number]?.subscription.accepts(event) == true
+    else { return }
+    listeners[number]?.send(message.payload[...], on: connection)
   }
 
-  /// Ends expired subscriptions and resumes replays that a slow client had paused.
+  /// Reads the stored events from this one on, because the live ones are no longer kept.
+  func fallBehind(at message: StreamMessage, on connection: WebSocketConnection) {
+    guard let event = message.number, let number = streams[message.key] else { return }
+    listeners[number]?.subscription.fallBehind(at: event)
+    requestPage(number, on: connection)
+  }
+
+  /// Ends expired subscriptions, and retries replays.
   func sweep(on connection: WebSocketConnection) {
     if listeners.isEmpty { return }
     // Without a leader this node cannot learn of revocations.
@@ -133,20 +173,31 @@ final class UserDataStreams {
     }
     revokeEnded(numbers, on: connection)
     for number in numbers { requestPage(number, on: connection) }
+    requestPages(on: connection)
   }
 
   // MARK: Pages
 
   private func requestPage(_ number: Int, on connection: WebSocketConnection) {
-    guard let listener = listeners[number], listener.subscription.isBehind, !listener.isPagePending,
-      connection.isWritable
+    guard let listener = listeners[number], listener.subscription.isBehind, !listener.wantsPage
     else { return }
-    listeners[number]?.isPagePending = true
-    let slot = ResponseSlot(connection: connection, number: Self.firstPage + UInt64(number))
-    let page = Action.read(
-      linearizable: true, payer: .account(listener.subscription.account),
-      render: listener.subscription.nextPage)
-    runner.run(page, slot, on: connection.loop) {}
+    listeners[number]?.wantsPage = true
+    behind.append(number)
+    requestPages(on: connection)
+  }
+
+  /// Continues the replays, as far as the client reads and the node has room for their pages.
+  func requestPages(on connection: WebSocketConnection) {
+    while pendingPages < Self.pagesMax, !behind.isEmpty, connection.takesPages {
+      let number = behind.removeFirst()
+      guard let listener = listeners[number] else { continue }
+      pendingPages += 1
+      let slot = ResponseSlot(connection: connection, number: Self.firstPage + UInt64(number))
+      let page = Action.read(
+        linearizable: true, payer: .account(listener.subscription.account),
+        render: listener.subscription.nextPage)
+      runner.run(page, slot, on: connection.loop) {}
+    }
   }
 
   /// Handles a replay page. If the position that the client requested is unavailable, the stream
@@ -154,19 +205,23 @@ final class UserDataStreams {
   /// must not be skipped.
   func receivePage(_ page: Response, _ request: UInt64, on connection: WebSocketConnection) {
     let number = Int(request - Self.firstPage)
-    guard var listener = listeners[number] else { return }
-    listeners[number]?.isPagePending = false
-    listener.isPagePending = false
+    pendingPages -= 1
+    listeners[number]?.wantsPage = false
     // `sweep` retries after a transient error.
     if page.status >= 500 { return }
+    defer { requestPages(on: connection) }
+    // The page may have overtaken a revocation that waits behind other messages.
+    revokeEnded([number], on: connection)
+    guard var listener = listeners[number] else { return }
     do throws(UserDataSubscription.PageFailure) {
       let events = try listener.subscription.take(page)
       listeners[number] = listener
       // Pages are bounded, and the next one is requested only while the client keeps reading.
-      for event in events { connection.send(listener.text(Array(event))) }
+      for event in events { listener.send(event, on: connection) }
+      connection.flushIfNeeded()
       requestPage(number, on: connection)
     } catch {
-      guard listener.subscription.isClaimed else { return connection.disconnectSlowClient() }
+      guard listener.subscription.isClaimed else { return connection.closeAfterGap(isSlow: true) }
       connection.send(error.response.body)
       end(number, on: connection)
     }

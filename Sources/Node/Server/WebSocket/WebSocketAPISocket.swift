@@ -6,7 +6,6 @@
 
 import BinanceAPI
 import Gateway
-import NIOCore
 import Schema
 
 /// The session of `/ws-api/v3`.
@@ -26,7 +25,7 @@ final class WebSocketAPISocket: WebSocketSession {
     users = client.userData()
   }
 
-  var keys: [StreamKey] { users.keys }
+  var keys: [StreamKey] { [] }
   var isFull: Bool { session.isFull }
   var isBusy: Bool { session.isBusy }
 
@@ -78,7 +77,7 @@ final class WebSocketAPISocket: WebSocketSession {
     if response.status == 200, let request = session.userData(number) {
       response = client.execute(request, users, unit: session.sender.unit, on: connection)
     }
-    session.hasUserData = !users.numbers.isEmpty
+    session.hasUserData = users.count > 0
     send(response, number, on: connection)
   }
 
@@ -89,8 +88,8 @@ final class WebSocketAPISocket: WebSocketSession {
     if let message = client.finish(response, number, of: &session) { connection.send(message) }
   }
 
-  func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? {
-    users.text(of: message.message, on: connection).map(StreamFrames.frame)
+  func deliver(_ message: StreamMessage, on connection: WebSocketConnection) {
+    users.deliver(message, on: connection)
   }
 
   func sweep(on connection: WebSocketConnection) { users.sweep(on: connection) }

@@ -1,9 +1,8 @@
 // One WebSocket connection: framing, pings, backpressure and closing.
 //
-// Invariants: stream data is buffered up to `WebSocketLimits.bufferedBytes`; a slower client catches up
-// from the StreamBacklog or, for user data, from the store, and is disconnected rather than sent a gap. Reading
-// pauses while the client is not reading or its session is full. TCP closes right after the closing
-// handshake.
+// Invariants: stream data is written only while the socket takes it; a slower client catches up from the Fanout or, for
+// user data, from the store, and is disconnected rather than sent a gap. Reading pauses while the client is not reading
+// or its session is full. TCP closes right after the closing handshake.
 // Not here: frame parsing (Gateway's FrameReader), message handling (sessions).
 
 import BinanceAPI
@@ -14,7 +13,8 @@ import Wire
 
 /// Limits of WebSocket connections. Times in microseconds.
 enum WebSocketLimits {
-  static let bufferedBytes = 1 << 20
+  /// The unsent output at which a connection stops reading requests.
+  static let bufferedBytes = 512 << 10
   static let pingInterval: Int64 = 20_000_000
   static let pongTimeout: Int64 = 60_000_000
   static let lifetime: Int64 = 24 * 3_600_000_000
@@ -33,7 +33,7 @@ enum CloseCode {
 }
 
 /// The only handler of a WebSocket pipeline.
-final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
+final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink, MeteredConnection {
   /// The input is normally bytes. Declaring it as `Any` avoids a trap if the HTTP decoder did not recognise the upgrade
   /// and still emits request parts.
   typealias InboundIn = Any
@@ -70,14 +70,24 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   private var lastWriteBytes = 0
   private var needsFlush = false
   private let presence = ClientPresence()
-  /// The next message in the event loop's `StreamBacklog`, or `nil` if the client is not behind.
-  var backlogPosition: Int?
+  let meter: OutputMeter
+  let subscriber = Subscriber()
+  /// The stream messages that the metrics do not include yet.
+  private var uncountedMessages: UInt64 = 0
+  /// Created with the first user data subscription.
+  private var seatHolder: AccountSeats.Holder?
+  private var accounts: Set<AccountID> = []
+  /// The time of the oldest unanswered ping, or `Int64.max`.
+  private var silentSince = Int64.max {
+    didSet { seatHolder?.silentSince.store(silentSince, ordering: .relaxed) }
+  }
 
   init(_ accepted: WebSocketUpgrade.Accepted, loop: LoopState, address: String) {
     session = accepted.session
     isStale = accepted.isStale
     self.loop = loop
     self.address = address
+    meter = OutputMeter(loop)
     lastPing = opened
     lastPong = opened
   }
@@ -95,8 +105,10 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
     let mark = ChannelOptions.Types.WriteBufferWaterMark(
-      low: WebSocketLimits.bufferedBytes / 4, high: WebSocketLimits.bufferedBytes / 2)
+      low: WebSocketLimits.bufferedBytes / 2, high: WebSocketLimits.bufferedBytes)
     try? context.channel.syncOptions?.setOption(.writeBufferWaterMark, value: mark)
+    meter.attach(context.channel, owner: self)
+    subscriber.sink = self
     loop.streams.add(self)
     for key in session.keys where !subscribe(key) { return }
     session.begin(on: self)
@@ -104,6 +116,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   func handlerRemoved(context: ChannelHandlerContext) {
     end()
+    meter.detach()
     self.context = nil
   }
 
@@ -127,15 +140,18 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func end() {
-    (state, backlogPosition) = (.closing, nil)
+    state = .closing
     presence.end()
-    loop.streams.remove(self, keys: session.keys)
+    loop.streams.remove(self)
+    for account in accounts { releaseSeat(account) }
+    seatHolder = nil
   }
 
   /// Sends pings, and closes the connection after a pong timeout or 24 hours, or if it is stale.
   func sweep(now: Int64) {
-    loop.streams.catchUp(self)
     guard !isClosing else { return }
+    meter.sweep()
+    loop.fanout.checkLag(of: subscriber, at: now)
     guard !isStale() else { return closeForLostLeader() }
     if now - opened > WebSocketLimits.lifetime {
       return closeWhenIdle(reason: "Connection reached the 24-hour limit")
@@ -146,6 +162,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     }
     if now - lastPing >= WebSocketLimits.pingInterval {
       lastPing = now
+      silentSince = min(silentSince, now)
       pingPayload = Array(String(SystemClock.wall() / 1000).utf8)
       write(.ping, pingPayload)
     }
@@ -191,7 +208,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
       session.receivedControlFrame(on: self)
       write(.pong, payload)
     case .pong(let payload):
-      if payload == pingPayload { lastPong = SystemClock.monotonic() }
+      if payload == pingPayload { (lastPong, silentSince) = (SystemClock.monotonic(), .max) }
       session.receivedControlFrame(on: self)
     case .close(let code):
       end()
@@ -219,12 +236,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
-    if isWritable, backlogPosition != nil {
-      // This can be called from a flush within `catchUp`, which must not nest.
-      context.eventLoop.assumeIsolated().execute { [self] in loop.streams.catchUp(self) }
-    }
     processMessages()
-    if isWritable, !isClosing { session.sweep(on: self) }
     context.fireChannelWritabilityChanged()
   }
 
@@ -233,7 +245,11 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Passes a response to the session.
   func respond(_ number: UInt64, _ response: Response) {
     guard !isClosing else { return }
+    // The events that the response may reflect go first, unless the client is far behind.
+    if subscriber.hasMessages { loop.fanout.fill(subscriber) }
     session.respond(number, response, on: self)
+    // A buffer that grows to many responses takes much more memory than the budget counts.
+    if outgoing.readableBytes >= HTTPLimits.unflushedBytes { flushIfNeeded() }
     if case .leaving(let reason) = state, !session.isBusy {
       return close(CloseCode.goingAway, reason)
     }
@@ -262,31 +278,18 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     }
   }
 
-  /// Returns whether no more stream data may be buffered.
-  func isFull() -> Bool {
-    if hasCapacity { return false }
-    // Flush first: unflushed data does not show that the client is slow.
-    flushIfNeeded()
-    return !hasCapacity
+  /// Sends an event, which other connections may share.
+  func send(_ event: ArraySlice<UInt8>, in envelope: Envelope) {
+    write { buffer in
+      buffer.pack(atMost: ServerFrame.headBytesMax + event.count + envelope.bytesMax) {
+        $0.prefixed(
+          expectedBytes: event.count, prefix: { ServerFrame.writeHead(.text, $0, to: &$1) },
+          body: { envelope.write(event, to: &$0) })
+      }
+    }
   }
 
-  /// Sends a stream message, whose frame is shared with other connections.
-  func deliver(_ frames: StreamFrames) {
-    guard !isClosing, let context, let frame = session.frame(of: frames, on: self) else { return }
-    writeOutgoing(context)
-    context.write(Self.wrapOutboundOut(frame), promise: nil)
-    flushLater()
-  }
-
-  /// Whether the client keeps up with the data sent to it.
-  var isWritable: Bool { context?.channel.isWritable ?? false }
-
-  /// Whether more stream data may be buffered for the client.
-  var hasCapacity: Bool { isWritable || waitingBytes <= WebSocketLimits.bufferedBytes }
-
-  private var waitingBytes: Int {
-    (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-  }
+  var unflushedBytes: Int { outgoing.readableBytes }
 
   private func write(_ kind: ServerFrame.Kind, _ payload: [UInt8]) {
     write { $0.writeFrame(kind, payload) }
@@ -305,18 +308,23 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     loop.flushLater(self)
   }
 
-  private func writeOutgoing(_ context: ChannelHandlerContext) {
-    guard outgoing.readableBytes > 0 else { return }
-    lastWriteBytes = outgoing.readableBytes
-    context.write(Self.wrapOutboundOut(outgoing), promise: nil)
-    outgoing = ByteBuffer()
-  }
-
   func flushIfNeeded() {
     guard needsFlush, let context else { return }
     needsFlush = false
-    writeOutgoing(context)
-    context.flush()
+    if uncountedMessages > 0 {
+      loop.metrics.streams.messages.add(exchange(&uncountedMessages, with: 0))
+    }
+    guard outgoing.readableBytes > 0 else { return }
+    lastWriteBytes = outgoing.readableBytes
+    meter.wrote(lastWriteBytes)
+    context.writeAndFlush(
+      Self.wrapOutboundOut(exchange(&outgoing, with: ByteBuffer())), promise: nil)
+    meter.flushed()
+  }
+
+  func outputDrained() {
+    loop.fanout.wake(subscriber)
+    session.users.requestPages(on: self)
   }
 
   // MARK: Streams
@@ -332,24 +340,68 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   func unsubscribe(_ key: StreamKey) { loop.streams.unsubscribe(self, key) }
 
+  func take(_ message: Broadcast) {
+    switch message.content {
+    case .stream(let message):
+      uncountedMessages += 1
+      session.deliver(message, on: self)
+    case .revocation(let revocation): session.users.revoke(revocation, on: self)
+    case .update: preconditionFailure("only FIX sessions subscribe to updates")
+    }
+  }
+
+  func miss(from message: Broadcast) {
+    guard case .stream(let message) = message.content else { return }
+    session.users.fallBehind(at: message, on: self)
+  }
+
+  /// Whether a page of stored events may be read for the client now.
+  var takesPages: Bool { !isClosing && !meter.isBlocked && !loop.budget.isScarce }
+
+  /// Counts a user data subscription. Returns `false` if its account has too many.
+  func takeSeat(_ account: AccountID) -> Bool {
+    guard !isClosing else { return false }
+    let holder = seatHolder ?? makeSeatHolder()
+    guard loop.streams.feed.seats.take(account, for: holder, at: SystemClock.monotonic())
+    else { return false }
+    accounts.insert(account)
+    return true
+  }
+
+  private func makeSeatHolder() -> AccountSeats.Holder {
+    let (events, bound) = (loop.loop, NIOLoopBound(self, eventLoop: loop.loop))
+    let holder = AccountSeats.Holder {
+      events.execute { bound.value.disconnect(CloseCode.policy, "Pong timeout") }
+    }
+    seatHolder = holder
+    return holder
+  }
+
+  func releaseSeat(_ account: AccountID) {
+    guard accounts.remove(account) != nil, let seatHolder else { return }
+    loop.streams.feed.seats.release(account, of: seatHolder)
+  }
+
   // MARK: Closing
 
   /// Closes the connection after a policy violation.
   func disconnect(_ code: UInt16, _ reason: String) {
+    guard !isClosing else { return }
     loop.metrics.streams.cutPolicy.add()
     close(code, reason)
   }
 
-  /// Closes the connection of a slow client whose missed messages cannot be replayed.
-  func disconnectSlowClient() {
+  /// Closes the connection of a client whose missed messages cannot be replayed.
+  func closeAfterGap(isSlow: Bool) {
+    guard !isClosing else { return }
     loop.metrics.streams.cutSlow.add()
+    guard isSlow else { return close(CloseCode.tryAgainLater, "This server is overloaded") }
     close(CloseCode.policy, "Client is reading too slowly")
   }
 
-  /// Closes the connection because the node is overloaded and dropped messages for it.
-  func disconnectForOverload() {
-    loop.metrics.streams.cutSlow.add()
-    close(CloseCode.tryAgainLater, "This server is overloaded")
+  func willBeReset() {
+    if !isClosing { loop.metrics.streams.cutSlow.add() }
+    end()
   }
 
   /// Closes the connection because the node has no leader, and therefore receives no changes.
@@ -376,8 +428,10 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     guard let context else { return }
     outgoing.writeFrame(.close, payload)
     let channel = context.channel
+    meter.wrote(outgoing.readableBytes)
     context.writeAndFlush(Self.wrapOutboundOut(outgoing)).whenComplete { _ in next(channel) }
     outgoing = ByteBuffer()
+    meter.flushed()
     // Close anyway if the client does not read or respond.
     context.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
   }

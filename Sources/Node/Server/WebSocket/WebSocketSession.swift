@@ -5,12 +5,11 @@
 
 import BinanceAPI
 import Gateway
-import NIOCore
 import Schema
 
 /// Handles the messages of a connection. Confined to its event loop.
 protocol WebSocketSession: AnyObject {
-  /// The currently subscribed streams.
+  /// The market streams to which the session is subscribed.
   var keys: [StreamKey] { get }
   /// The connection's user data subscriptions.
   var users: UserDataStreams { get }
@@ -28,9 +27,9 @@ protocol WebSocketSession: AnyObject {
   func respond(_ number: UInt64, _ response: Response, on connection: WebSocketConnection)
   /// Records the id of the write submitted for request `number`, for the access log.
   func setRequestID(_ number: UInt64, _ request: RequestID)
-  /// Returns the frame to send for a stream message, or `nil` to skip it.
-  func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer?
-  /// Checks for expired subscriptions. Called once a second.
+  /// Sends a message of a subscribed stream.
+  func deliver(_ message: StreamMessage, on connection: WebSocketConnection)
+  /// Ends expired subscriptions and resumes replays. Called once a second.
   func sweep(on connection: WebSocketConnection)
   /// Returns the shutdown notice. `time` is in microseconds since 1970.
   func shutdownNotice(at time: Int64) -> [UInt8]
@@ -38,21 +37,6 @@ protocol WebSocketSession: AnyObject {
 
 extension WebSocketSession {
   func setRequestID(_ number: UInt64, _ request: RequestID) {}
-}
-
-/// The frames of a stream message, each encoded once for all subscribers.
-final class StreamFrames {
-  let message: StreamMessage
-  private(set) lazy var plain = Self.frame(message.payload)
-  private(set) lazy var combined = Self.frame(message.combined())
-
-  init(_ message: StreamMessage) { self.message = message }
-
-  static func frame(_ text: [UInt8]) -> ByteBuffer {
-    var frame = ByteBufferAllocator().buffer(capacity: ServerFrame.headBytesMax + text.count)
-    frame.writeFrame(.text, text)
-    return frame
-  }
 }
 
 /// A connection to the market streams.
@@ -69,7 +53,7 @@ final class MarketStreams: WebSocketSession {
     users = client.userData()
   }
 
-  var keys: [StreamKey] { session.keys + users.keys }
+  var keys: [StreamKey] { session.keys }
   var isFull: Bool { false }
   var isBusy: Bool { false }
 
@@ -107,18 +91,24 @@ final class MarketStreams: WebSocketSession {
     guard let (account, permit) = client.permit(name, from: address) else {
       // Report an invalid key as expired, so that the client does not wait forever.
       let origin = UserDataPermit.Origin.listenKey(name)
-      return connection.send(
-        wrap(origin, origin.terminationEvent(at: SystemClock.wall(), session.unit)))
+      let event = origin.terminationEvent(at: SystemClock.wall(), session.unit)
+      return connection.send(event[...], in: envelope(origin))
     }
-    if users.add(permit, to: account) { return }
+    if users.add(permit, to: account, on: connection) { return }
     let user = UserDataSubscription(
       account: account, permit: permit, unit: session.unit, after: after)
-    _ = users.begin(users.next, user, on: connection) { [unowned self] in wrap($0, $1) }
+    do {
+      try users.begin(users.next, user, on: connection) { [unowned self] in envelope($0) }
+    } catch {
+      // This protocol has no response that a client checks, and it must not wait for events in vain.
+      connection.send(Response.error(error).body)
+      connection.disconnect(CloseCode.tryAgainLater, error.message)
+    }
   }
 
-  private func wrap(_ origin: UserDataPermit.Origin, _ event: [UInt8]) -> [UInt8] {
-    guard session.combined, case .listenKey(let name) = origin else { return event }
-    return StreamMessage(key: StreamKey(name: name, unit: session.unit), payload: event).combined()
+  private func envelope(_ origin: UserDataPermit.Origin) -> Envelope {
+    guard session.combined, case .listenKey(let name) = origin else { return .plain }
+    return .stream(name)
   }
 
   /// Replay pages are the only asynchronous responses in this session.
@@ -126,11 +116,9 @@ final class MarketStreams: WebSocketSession {
     users.receivePage(response, number, on: connection)
   }
 
-  func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? {
-    guard message.message.number == nil else {
-      return users.text(of: message.message, on: connection).map(StreamFrames.frame)
-    }
-    return session.combined ? message.combined : message.plain
+  func deliver(_ message: StreamMessage, on connection: WebSocketConnection) {
+    guard message.number == nil else { return users.deliver(message, on: connection) }
+    connection.send(message.payload[...], in: session.combined ? .stream(message.key.name) : .plain)
   }
 
   func sweep(on connection: WebSocketConnection) { users.sweep(on: connection) }
