@@ -31,8 +31,9 @@ def frame(first, payload=b"", masked=True):
 class RawSocket(contextlib.AbstractContextManager):
     """One connection."""
 
-    def __init__(self, port, path="/ws-api/v3", method="GET", then=b"", **headers):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=15)
+    def __init__(self, port, path="/ws-api/v3", method="GET", then=b"", link=None, **headers):
+        """`link` is a connected socket to use instead of a new one."""
+        self.socket = link or socket.create_connection(("127.0.0.1", port), timeout=15)
         lines = {"Host": "x", **HANDSHAKE, **{name.replace("_", "-"): value for name, value in headers.items()}}
         head = "".join(f"{name}: {value}\r\n" for name, value in lines.items())
         self.socket.sendall(f"{method} {path} HTTP/1.1\r\n{head}\r\n".encode() + then)
