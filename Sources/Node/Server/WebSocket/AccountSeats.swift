@@ -35,7 +35,7 @@ final class AccountSeats: Sendable {
   let refused = Counter()
   private let holders = Mutex<[AccountID: [Holder]]>([:])
 
-  /// Takes a seat, if necessary that of the connection that has been silent the longest. Returns `false` if none is free.
+  /// Takes a seat, if necessary from the connection that has been silent the longest. Returns `false` without one.
   func take(_ account: AccountID, for holder: Holder, at now: Int64) -> Bool {
     var silent: Holder?
     let isSeated = holders.withLock { holders in
