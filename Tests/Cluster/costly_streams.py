@@ -5,7 +5,6 @@ The cluster needs no flags. The accounts have raised order limits, because preve
 
 import collections
 import contextlib
-import pathlib
 import resource
 import socket
 import time
@@ -35,22 +34,6 @@ def subscribe(link, customer):
     """Subscribes on the WebSocket API, and returns the response."""
     link.ask("userDataStream.subscribe.signature", **signed(customer, recvWindow=60_000))
     return link.answer()
-
-
-class MemoryWatch:
-    """Measures how far the first node's memory rises above its present size."""
-
-    def __init__(self, cluster):
-        self.process = pathlib.Path(f"/proc/{cluster.processes[0].pid}")
-        # Resets the peak to the current size.
-        (self.process / "clear_refs").write_text("5")
-        self.start = self.peak()
-
-    def peak(self):
-        return int((self.process / "status").read_text().split("VmHWM:")[1].split()[0]) >> 10
-
-    def further_mib(self):
-        return self.peak() - self.start
 
 
 class Hoarder:

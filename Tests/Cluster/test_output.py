@@ -12,8 +12,9 @@ import subprocess
 import pytest
 
 import crowd
+from background import MemoryWatch
 from castle import Cluster, Customer, exchange, until
-from costly_streams import REPORTS, Hoarder, MemoryWatch, narrow_link, subscribe
+from costly_streams import REPORTS, Hoarder, narrow_link, subscribe
 from fix import FIXCluster, Key, Session
 from raw_socket import RawSocket, frame
 
