@@ -11,6 +11,7 @@ import time
 import uuid
 
 import crowd
+from castle import Cluster
 from raw_socket import RawSocket, signed
 
 BASE = "HOARD"
@@ -39,7 +40,7 @@ def subscribe(link, customer):
 class Hoarder:
     """Connects to the first node. With 41 `accounts`, none of the subscriptions exceeds an account's limit."""
 
-    def __init__(self, cluster, tenths, accounts=1):
+    def __init__(self, cluster: Cluster, tenths: float, accounts: int = 1) -> None:
         self.cluster, self.connections = cluster, int(CONNECTIONS * tenths / 10)
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
