@@ -146,6 +146,41 @@ def test_a_chain_that_clients_reject_does_not_replace_one_that_works(trading, fa
     crowd.goes_on(5)
 
 
+@pytest.mark.parametrize(("working", "chain"), [
+    (below(issuer(PUBLIC_ROOT)), below(issuer(issuer(PUBLIC_ROOT, "upper")), extensions=[LOGGED])),
+    (below(issuer(PUBLIC_ROOT)), below(issuer(Certificate("staging", ca=True)), extensions=[LOGGED])),
+    ([*below(ISSUER), ROOT], below(issuer())[:1]),
+], ids=["no upper intermediate", "staging CA", "only the leaf"])
+def test_a_renewal_must_not_lose_the_path_to_a_root(working, chain, tmp_path):
+    assert not python_accepts(chain, tmp_path)
+    with node_with(working) as cluster:
+        verdict = renew(cluster, chain)
+        assert "stays in use" in verdict and "with a private CA, its self-signed root" in verdict, verdict
+        check_clients(cluster, working)
+        assert cluster.metrics(0)[REFUSED] == 1
+        private = [*below(issuer(OTHER_ROOT)), OTHER_ROOT]
+        assert "use the reloaded" in renew(cluster, private)
+        check_clients(cluster, private)
+
+
+def test_a_valid_cross_signed_root_can_be_replaced_by_the_root():
+    with node_with([*below(ISSUER), cross_signed(ROOT, "root", ends=500)]) as cluster:
+        assert "stays in use" in renew(cluster, below(ISSUER))
+        for chain in ([*below(ISSUER), ROOT], below(ISSUER)):
+            assert "use the reloaded" in renew(cluster, chain)
+            check_clients(cluster, chain)
+
+
+@pytest.mark.parametrize("root", [[], [ROOT]], ids=["without the root", "with the root"])
+def test_an_expired_copy_of_the_working_root_is_ignored(root):
+    with node_with([*below(ISSUER), *root]) as cluster:
+        chain = [*below(ISSUER), Certificate("root", ca=True, key=ROOT.key, ends=-1)]
+        assert "use the reloaded" in renew(cluster, chain)
+        check_clients(cluster, chain)
+        assert cluster.metrics(0)[REFUSED] == 0
+        assert "CN=retired, which expired" in renew(cluster, [*below(issuer(RETIRED_ROOT)), RETIRED_ROOT])
+
+
 def test_chains_that_clients_accept_are_adopted_with_their_earliest_expiry():
     alone, misordered = Certificate("node"), three_levels(ends=3)
     # Each chain follows the one before. The number is the position of the certificate that limits it.
@@ -197,6 +232,20 @@ def test_a_node_starts_with_an_expired_cross_signed_root_and_keeps_its_guard():
         assert cluster.metrics(0)[END] == chain[0].end
         assert "use the reloaded" in renew(cluster, [*below(ISSUER), surplus])
         assert "stays in use" in renew(cluster, [*below(issuer(ends=-1)), surplus])
+
+
+def test_neither_a_start_nor_a_reload_hides_an_expired_upper_intermediate(tmp_path):
+    chain = three_levels(ends=-1)
+    assert not python_accepts(chain, tmp_path)
+    cluster = node_with(chain)
+    cluster.tls.check_hostname, cluster.tls.verify_mode = False, ssl.CERT_NONE
+    with cluster:
+        assert cluster.metrics(0)[REFUSED] == 1
+        renew(cluster, chain)
+        until(30, "the reload drops the doubt", lambda: cluster.log(0).count("CN=upper, which has expired") == 2)
+        assert cluster.metrics(0)[REFUSED] == 1
+        renew(cluster, three_levels())
+        until(30, "the alert stays", lambda: cluster.metrics(0)[REFUSED] == 0)
 
 
 def test_a_node_with_a_bad_chain_starts_reports_it_and_takes_a_good_one():

@@ -2,7 +2,7 @@
 //
 // The node cannot know which roots its clients trust. It assumes the system's roots, a self-signed certificate in the
 // file, and the root that the previous chain led to. Any other chain is taken to be signed by a private root that is
-// not in the file, so the signature of its last certificate cannot be checked.
+// not in the file, unless the previous chain led to a known root. Its last signature then cannot be checked.
 // Not here: libcrypto (ChainVerifier), the files (ServerCertificate), acting on a problem (CertificateReloader).
 
 /// A checked certificate chain.
@@ -25,6 +25,11 @@ struct CertificateChain: Sendable {
   /// Checks the certificates of a file at `now`. `previous` is the chain that clients use so far, if it works.
   init(_ file: [X509Certificate], after previous: CertificateChain?, at now: Int64) {
     self.now = now
+    // Clients use their own copy of a root, so an expired copy of the one that works for them is harmless.
+    let workingRoot = previous.flatMap { $0.doubt == nil && $0.end > now ? $0.last.issuer : nil }
+    let file =
+      [file[0]]
+      + file.dropFirst().filter { !$0.isSelfSigned || $0.end > now || $0.subject != workingRoot }
     let own = file.filter(\.isSelfSigned)
     let roots =
       own
@@ -43,6 +48,9 @@ struct CertificateChain: Sendable {
 
   private var last: X509Certificate { path[path.count - 1] }
 
+  /// Whether the path leads to a CA's root.
+  private var hasRoot: Bool { path.count > 1 && last.isSelfSigned }
+
   /// Checks a chain that leads to no valid known root.
   private mutating func checkWithoutRoot(
     _ file: [X509Certificate], _ previous: CertificateChain?
@@ -54,9 +62,10 @@ struct CertificateChain: Sendable {
       if isRoot || path.count > 2 && last.issuer != trusted {
         let text =
           "contains \(last.subject), which has expired; remove it if it is a cross-signed root, or else renew it"
-        doubt = isRoot ? nil : text
+        // A previous chain with the same doubt is no evidence.
+        doubt = isRoot && previous?.doubt == nil ? nil : text
         path.removeLast()
-        missing = nil
+        if previous?.hasRoot != true { missing = nil }
       }
     }
     let result = ChainVerifier(path, roots: [last], usesSystemRoots: false, at: now)
@@ -74,7 +83,7 @@ struct CertificateChain: Sendable {
   /// Returns the name of the last certificate's issuer, if there is evidence that it is not a root.
   private func missingIssuer(_ file: [X509Certificate], _ previous: CertificateChain?) -> String? {
     guard !last.isSelfSigned else { return nil }
-    if path.count == 1, last.isPublic { return last.issuer }
+    if previous?.hasRoot == true || path.count == 1 && last.isPublic { return last.issuer }
     if let dropped = previous?.path.first(where: { !$0.isSelfSigned && last.isSigned(by: $0) }),
       path.count == 1 || dropped.end > now
     {
@@ -87,6 +96,6 @@ struct CertificateChain: Sendable {
   }
 
   private static func lacks(_ issuer: String) -> String {
-    "lacks its issuer \(issuer); append that intermediate certificate, or the self-signed one if it is a root"
+    "lacks its issuer \(issuer); append any missing intermediate certificate and, with a private CA, its self-signed root"
   }
 }

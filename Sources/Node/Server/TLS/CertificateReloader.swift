@@ -64,7 +64,7 @@ final class CertificateReloader: Sendable {
   var context: NIOSSLContext { current.withLock { $0.context } }
   /// When the first certificate that clients need expires, in seconds since 1970.
   var end: Int64 { current.withLock { $0.chain.end } }
-  /// Whether the files hold a chain or key that clients cannot use.
+  /// Whether the files hold a chain or key that clients cannot use, or may reject.
   var hasFailed: Bool { failed.load(ordering: .relaxed) }
 
   private static var now: Int64 { SystemClock.wall() / 1_000_000 }
@@ -105,7 +105,8 @@ final class CertificateReloader: Sendable {
       refuse("\(error)")
       return nil
     }
-    if let objection = new.objection, working != nil, Self.now < old.end {
+    let isWorse = new.chain.problem != nil || new.chain.doubt != old.doubt
+    if let objection = new.objection, isWorse, working != nil, Self.now < old.end {
       refuse(objection)
     } else {
       current.withLock { $0 = new }
@@ -123,10 +124,9 @@ final class CertificateReloader: Sendable {
 
   /// Reports on a certificate that is now in use.
   private func report(_ certificate: ServerCertificate) {
-    let isRejected = certificate.chain.problem != nil
-    failed.store(isRejected, ordering: .relaxed)
+    failed.store(certificate.objection != nil, ordering: .relaxed)
     guard let objection = certificate.objection else { return }
-    if isRejected {
+    if certificate.chain.problem != nil {
       log.error("\(objection); until then, clients will reject it")
     } else {
       log.warning("\(objection)")
