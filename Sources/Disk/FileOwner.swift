@@ -3,6 +3,7 @@
 // Invariants:
 //   * a file has its owner from its creation, so an interrupted command leaves none that belongs to root
 //   * root keeps its privileges, and can still read its own backups and credentials
+//   * no user gets root's files by taking their name first in a directory such as /tmp
 //   * nothing changes for any other user
 // Not here: existing files, whose owner only an operator changes.
 
@@ -15,10 +16,12 @@ public struct FileOwner {
   var user: uid_t
   var group: gid_t
 
-  /// See `Disk.adoptOwner`.
-  static func adopt(of path: String) throws(StorageError) {
+  /// See `Disk.adoptOwner` and `LinuxDisk.adoptOwner(ofSecret:)`.
+  static func adopt(of path: String, isSecret: Bool = false) throws(StorageError) {
     guard geteuid() == 0 else { return }
-    let service = service(at: path)
+    let service = Self.service(at: path).flatMap {
+      isSecret && account(named: Self.name(of: $0.user)) == nil ? nil : $0
+    }
     // The first call is not made without need, because a sandbox may end the process for it.
     guard service != nil || hasAdopted.load(ordering: .relaxed) else { return }
     hasAdopted.store(true, ordering: .relaxed)
@@ -35,6 +38,7 @@ public struct FileOwner {
 
   /// Returns the owner of `path`, or else of the nearest directory above it. Returns `nil` if that is root.
   private static func service(at path: String) -> FileOwner? {
+    guard !mayBePlanted(path) else { return nil }
     var found = status(path)
     if found == nil || found?.st_uid == 0 {
       found = nearest(DiskPath.parent(of: path) ?? ".")?.status
@@ -45,6 +49,25 @@ public struct FileOwner {
     return account(named: groupName(of: found.st_gid)).flatMap {
       $0.group == found.st_gid ? $0 : nil
     }
+  }
+
+  /// Returns whether `path` leads through another user's entry in a directory such as /tmp, where anyone can make one.
+  private static func mayBePlanted(_ path: String) -> Bool {
+    var absolute = path
+    if !path.hasPrefix("/") {
+      guard let current = getcwd(nil, 0) else { return true }
+      defer { free(current) }
+      absolute = String(cString: current) + "/" + path
+    }
+    let shared = S_ISVTX | S_IWOTH
+    var directory = "/"
+    for name in absolute.split(separator: "/") {
+      var entry = stat()
+      guard lstat(directory + name, &entry) == 0, let parent = status(directory) else { break }
+      if entry.st_uid != 0, parent.st_mode & shared == shared { return true }
+      directory += name + "/"
+    }
+    return false
   }
 
   /// Explains a denied access to `path`. `directory` contains all files of the service, if it is known.

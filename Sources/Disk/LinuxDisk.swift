@@ -174,6 +174,11 @@ public final class LinuxDisk: Disk {
 
   public func adoptOwner(of path: String) throws(StorageError) { try FileOwner.adopt(of: path) }
 
+  /// Like `adoptOwner(of:)`, for a key or a token. Only the package's users get it, and root keeps it otherwise.
+  public func adoptOwner(ofSecret path: String) throws(StorageError) {
+    try FileOwner.adopt(of: path, isSecret: true)
+  }
+
   private func requireDirectory(_ path: String) throws(StorageError) {
     var status = stat()
     guard stat(path, &status) == 0 else {

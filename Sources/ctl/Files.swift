@@ -37,6 +37,11 @@ func adoptOwner(of path: String) throws(CtlFailure) {
   do { try LinuxDisk().adoptOwner(of: path) } catch { throw CtlFailure(error.description) }
 }
 
+/// Does the same for a file with a secret, which only the package's users may get.
+func adoptOwner(ofSecret path: String) throws(CtlFailure) {
+  do { try LinuxDisk().adoptOwner(ofSecret: path) } catch { throw CtlFailure(error.description) }
+}
+
 /// Replaces a file atomically and durably.
 func replaceFile(_ path: String, with bytes: some Sequence<UInt8>) throws(CtlFailure) {
   try adoptOwner(of: path)

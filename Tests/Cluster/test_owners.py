@@ -141,11 +141,10 @@ def test_the_results_of_exctl_belong_to_the_service(service):
             ["events", "export", "--to", folder / "events.jsonl"],
             ["events", "export", "--to", url, "--position-file", folder / "position",
              "--secret-file", folder / "webhook.secret"],
-            ["connector", "setup", "BTC", "BTC", "--service", "btc-1", "--token-file", folder / "btc.token"],
         ]:
             code, _, err = exctl(service, *map(str, arguments))
             assert code == 0, err
-    made = {"new", "snapshot.tar", "reserves.proof", "events.jsonl", "position", "btc.token"}
+    made = {"new", "snapshot.tar", "reserves.proof", "events.jsonl", "position"}
     assert made <= {path.name for path in folder.iterdir()}
     assert foreign(folder) == []
 
@@ -171,23 +170,48 @@ def test_the_files_of_a_connector_belong_to_the_service(tmp_path):
     for arguments, made in [
         (["reconcile", "--config", tmp_path / "btc.conf"], "btc.journal"),
         (["evacuate", "--config", tmp_path / "btc.conf"], "btc.journal.stopped"),
-        (["mnemonic", "generate", state / "eth.words"], "eth.words"),
     ]:
         done = subprocess.run([BUILD / "excustody", *arguments], capture_output=True, text=True, timeout=60)
         assert (state / made).exists(), done.stderr
     assert foreign(state) == []
 
 
-@pytest.mark.parametrize(("group", "owner"), [("castle-custody", USER), ("syslog", 0)])
-def test_in_a_directory_of_root_only_a_group_of_the_package_decides(tmp_path, group, owner):
+@pytest.mark.parametrize("name", ["file", "link", "folder/file", "folder/inner/file"])
+def test_a_name_that_a_user_took_in_a_shared_directory_does_not_get_the_results(service, tmp_path, name):
+    shared, home = tmp_path / "shared", tmp_path / "home"
+    (shared / "folder" / "inner").mkdir(parents=True)
+    home.mkdir()
+    for file in (shared / "file", home / "file"):
+        file.touch()
+    (shared / "link").symlink_to(home / "file")
+    for path in [*shared.rglob("*"), home, home / "file"]:
+        os.lchown(path, USER, USER)
+    shared.chmod(0o1777)
+    ok(service, "reserves", "build", "--file", str(shared / name))
+    written = (shared / name).stat()
+    assert written.st_size > 0 and written.st_uid == 0
+
+
+@pytest.mark.parametrize("folder_owner", [USER, 0])
+@pytest.mark.parametrize(("name", "owner"), [("castle-custody", USER), ("syslog", 0)])
+def test_only_a_user_of_the_package_gets_a_secret(service, tmp_path, folder_owner, name, owner):
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode:
         pytest.skip("needs a mount namespace, for a user database of its own")
-    (tmp_path / "passwd").write_text(f"{group}:x:{USER}:{USER}::/:/bin/false\n")
-    (tmp_path / "group").write_text(f"{group}:x:{USER}:\n")
-    os.chown(tmp_path, 0, USER)
-    script = 'mount --bind passwd /etc/passwd && mount --bind group /etc/group && "$0" mnemonic generate eth.words'
-    subprocess.run(["unshare", "--mount", "sh", "-c", script, BUILD / "excustody"], cwd=tmp_path, check=True)
-    assert (tmp_path / "eth.words").stat().st_uid == owner
+    (tmp_path / "passwd").write_text(f"{name}:x:{USER}:{USER}::/:/bin/false\n")
+    (tmp_path / "group").write_text(f"{name}:x:{USER}:\n")
+    os.chown(tmp_path, folder_owner, USER)
+    script = 'mount --bind passwd /etc/passwd && mount --bind group /etc/group && "$@"'
+    admin = ["--admin-urls", f"http://127.0.0.1:{service.admin_ports[0]}",
+             "--admin-token-file", service.folder / "admin.token"]
+    for command in [
+        [BUILD / "excustody", "mnemonic", "generate", "eth.words"],
+        [BUILD / "exctl", "connector", "setup", "BTC", "BTC", "--service", "btc-1", "--token-file", "token", *admin],
+        [BUILD / "exctl", "reserves", "build", "--file", "proof", *admin],
+    ]:
+        subprocess.run(["unshare", "--mount", "sh", "-c", script, "sh", *command], cwd=tmp_path, check=True)
+    owners = [(tmp_path / file).stat().st_uid for file in ("eth.words", "token", "proof")]
+    # Any owner of the directory gets a file that is no secret, but only a group of the package does.
+    assert owners == [owner, owner, folder_owner or owner]
 
 
 def test_root_without_the_privilege_to_act_for_the_service_is_refused(service):

@@ -20,7 +20,7 @@ struct MnemonicCommand: ParsableCommand {
       guard try !disk.exists(file) else {
         throw CustodyError("\(file) exists, and may hold the keys to funds; name a new file")
       }
-      try disk.adoptOwner(of: file)
+      try disk.adoptOwner(ofSecret: file)
       let (words, new) = (Mnemonic(entropy: Random.bytes(32)).words, try disk.create(file))
       try new.write(Array((words.joined(separator: " ") + "\n").utf8), at: 0)
       try new.sync()

@@ -122,7 +122,7 @@ private struct SetupSteps {
     }
     // The token is shown only once, so find out first whether it can be saved.
     let file = try SessionFile(path)
-    try adoptOwner(of: path)
+    try adoptOwner(ofSecret: path)
     try file.write("")
     try file.clear()
     let response = try send(
