@@ -69,6 +69,8 @@ public struct StorageError: Error, Equatable, Sendable, CustomStringConvertible 
     case EROFS: "check the kernel's log, and mount the volume for writing"
     case EAGAIN: "stop the other process that uses this file"
     case EIO where !isCorruption: "check the device and the kernel's log"
+    case EUCLEAN where !isCorruption, EBADMSG where !isCorruption:
+      "check the file system (fsck or xfs_repair), or replace the node"
     default: nil
     }
   }

@@ -12,7 +12,7 @@ import subprocess
 import pytest
 
 from castle import BUILD, Cluster, until
-from test_exctl import FAILED, exctl
+from test_exctl import DONE, FAILED, exctl
 from test_recover import FUNDS, place
 from test_tls import crc32c
 
@@ -81,6 +81,8 @@ def check_intact(cluster, data, has_orders):
     ("open", errno.ENFILE, "state/*.seg", "fs.file-max"),
     ("open", errno.EROFS, "state/LOCK", "mount the volume"),
     ("open", errno.EIO, "state/*.sst", "check the device"),
+    ("open", errno.EUCLEAN, "state/*.sst", "check the file system"),
+    ("open", errno.EBADMSG, "state/*.sst", "replace the node"),
     ("read", errno.ENOMEM, "state/*.sst", "memory limit"),
     ("read", errno.ESTALE, "state/*.seg", ""),
     ("read", errno.ENOMEM, "log/*.segment", "memory limit"),
@@ -151,6 +153,35 @@ def test_a_running_node_reports_a_system_error_and_keeps_its_store(node, failing
     assert code == FAILED and "ulimit -n" in out + err and "damaged" not in out + err, out + err
     cluster.kill(0)
     check_intact(*node)
+
+
+def test_a_node_is_unhealthy_for_as_long_as_it_cannot_read_its_log(node, failing):
+    cluster = node[0]
+
+    def scrubs(skip, count):
+        """Returns whether the failing reads begin after those of the start."""
+        (cluster.folder / "node1.log").write_text("")
+        with cluster.environment(lambda _: failing("read", errno.ESTALE, "*/log/*.segment", count, skip)):
+            cluster.start(0)
+        until(60, "the node hangs", lambda: not cluster.alive() or "the log cannot be read" in cluster.log(0))
+        return cluster.alive()
+
+    skip = next(skip for skip in range(100) if scrubs(skip, -1))
+    cluster.wait_log(0, "serves clients", seconds=60)
+    # A pass over this log takes two steps, and its end must not clear the finding.
+    scrubbed = "castle_scrubbed_bytes_total"
+    for _ in range(3):
+        before = cluster.metrics(0)[scrubbed]
+        until(30, "the scrubber stops", lambda before=before: cluster.metrics(0)[scrubbed] > before)
+        code, out, err = exctl(cluster, "health")
+        assert code == FAILED and "the log cannot be read" in out + err, out + err
+    assert cluster.log(0).count("the log cannot be read") == 1
+    cluster.kill(0)
+    check_intact(*node)
+    cluster.kill(0)
+    # The log has grown, so the start may read more.
+    assert any(scrubs(later, 4) for later in range(skip, 100))
+    until(60, "the finding outlasts the error", lambda: exctl(cluster, "health")[0] == DONE)
 
 
 def test_a_store_that_another_process_has_locked_is_kept(node):

@@ -55,11 +55,14 @@ struct Scrubber {
     shared.metrics.damage.scrubbedBytes.add(UInt64(bytes))
     steps += 1
     if steps % Self.stepsPerSave == 0 { savePosition() }
+    let position = logFiles
     if let damage = log.scrub(&logFiles, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return restart()
     }
-    if let error = logFiles.failure { shared.log.error("the log cannot be read: \(error)") }
+    report(logFiles.failure)
+    // The next step reads the same blocks, so that the finding lasts exactly as long as the error.
+    if logFiles.failure != nil { logFiles = position }
     do {
       if state.stateDamage == nil { try state.scrub(&rows, bytes: bytes) }
     } catch {
@@ -71,6 +74,13 @@ struct Scrubber {
     }
     // Any reader of the store may have found the corruption.
     if let damage = state.damage { replaceStore(damage) }
+  }
+
+  /// Publishes the result of reading the log, and logs a new failure.
+  private func report(_ failure: StorageError?) {
+    let fault = failure.map { "the log cannot be read: \($0)" }
+    let before = shared.findings.withLock { exchange(&$0.logFault, with: fault) }
+    if let fault, fault != before { shared.log.error("\(fault)") }
   }
 
   /// Replaces the store with a peer's, unless only its history needs a repair. A single node replays its whole log.

@@ -13,6 +13,8 @@ struct StoreFindings: Sendable {
   var damage: StorageError?
   /// Whether the node started without its store. The replica reports that fault itself.
   var isStoreUnusable = false
+  /// Why the scrubber cannot read the log, although it is not known to be damaged.
+  var logFault: String?
   /// Why archived history cannot be read, with the remedy.
   var archiveFault: String?
   /// The number of archive objects that are known to be missing or corrupt.
@@ -35,7 +37,7 @@ struct StoreFindings: Sendable {
         ? "the state store cannot be accessed: \($0)"
         : "the state store is damaged (\($0)): check its disk, its free space and its peers"
     }
-    return [store, archiveFault].compactMap { $0 }
+    return [store, logFault, archiveFault].compactMap { $0 }
       + auditProblems.map {
         "the funds audit failed: \($0); halt withdrawals and run `exctl verify`"
       }
