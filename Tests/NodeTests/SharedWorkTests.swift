@@ -63,7 +63,8 @@ import Wire
     #expect(renderings.current == expected)
   }
 
-  @Test func `requests in steps end as soon as their response is shared`() throws {
+  @Test(arguments: [20, 200])
+  func `the steps of a shared response do not grow with the crowd`(requests: Int) throws {
     let (responses, steps) = (SharedResponses(), Counter())
     let model = try ReadModel(rows: RowTable(), appliedIndex: 0, stamp: 0)
     @Sendable func read(steps left: Int) -> Action {
@@ -76,16 +77,24 @@ import Wire
         }, failure: ServiceResponse.readFailed)
     }
     let request = WebSocketRequest(utf8(#"{"id":1,"method":"exchangeInfo"}"#))
-    var actions = (0..<20).map { _ in
+    var actions = (0..<requests).map { _ in
       responses.sharing(read(steps: 2), of: request, .millisecond, clock: { 0 })
     }
+    // The publisher runs the first step of each address before any later step.
     for _ in 0..<2 {
       actions = actions.map {
-        if case .readState(_, _, let then, _) = $0 { then(model) } else { $0 }
+        switch $0 {
+        case .read(_, _, let render): .respond(render(model))
+        case .readState(_, _, let then, _): then(model)
+        default: $0
+        }
       }
     }
-    #expect(steps.current == 20 + 5)
-    #expect(actions.allSatisfy { if case .respond = $0 { true } else { false } })
+    #expect(steps.current == 2 * 5)
+    #expect(
+      actions.allSatisfy {
+        if case .respond(let response) = $0 { response.status == 200 } else { false }
+      })
   }
 
   @Test func `a long step is reported for 30 to 60 seconds`() {

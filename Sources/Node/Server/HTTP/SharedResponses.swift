@@ -1,6 +1,6 @@
 // Reuses the large public responses about all markets while many clients request them.
 //
-// Invariants: a response is reused only within the second in which it was finished, and never after a change of the
+// Invariants: a response is reused only within the second in which it was rendered, and never after a change of the
 // markets or settings. The first few requests of each second get their own, so a quiet node is always current.
 // Not here: rate limits, which apply before (BinanceAPI), and compression (Compression).
 
@@ -52,10 +52,7 @@ final class SharedResponses: Sendable {
     _ action: Action, of request: WebSocketRequest, _ unit: TimeUnit,
     clock: @escaping @Sendable () -> Int64 = SystemClock.monotonic
   ) -> Action {
-    switch action {
-    case .read(linearizable: false, _, _), .readState(linearizable: false, _, _, _): break
-    default: return action
-    }
+    guard action.isPublicRead else { return action }
     let key = Key(
       name: request.method, query: request.signedText(),
       timeUnit: unit == .millisecond ? nil : "MICROSECOND")
@@ -65,59 +62,47 @@ final class SharedResponses: Sendable {
   private func sharing(_ action: Action, as key: Key, _ clock: @escaping @Sendable () -> Int64)
     -> Action
   {
-    guard Self.queries[key.name]?.contains(where: { $0.utf8.elementsEqual(key.query) }) == true
+    guard Self.queries[key.name]?.contains(where: { $0.utf8.elementsEqual(key.query) }) == true,
+      action.isPublicRead
     else { return action }
-    guard case .read(linearizable: false, _, let render) = action else {
-      return sharingSteps(action, as: key, since: nil, clock)
-    }
     return .read(linearizable: false) { [self] model in
-      if let known = known(key, model.catalog, at: clock()) { return known }
-      let response = render(model)
-      keep(response, as: key)
+      let (second, catalog) = (clock() / 1_000_000, model.catalog)
+      let known = state.withLock { state in
+        if state.second != second || state.catalog?.isIdentical(to: catalog) != true {
+          state = State(second: second, catalog: catalog)
+        }
+        return state.responses[key]
+      }
+      if let known, known.renderings >= Self.renderingsMax { return known.response }
+      let response = action.response(from: model)
+      state.withLock { state in
+        guard response.status == 200, known != nil || state.responses.count < Self.keysMax else {
+          return
+        }
+        state.responses[key] = (response, (known?.renderings ?? 0) + 1)
+      }
       return response
     }
   }
+}
 
-  /// Lets each step end with a response that another request has finished meanwhile. `first` is the catalog at the
-  /// first step.
-  private func sharingSteps(
-    _ action: Action, as key: Key, since first: Catalog?, _ clock: @escaping @Sendable () -> Int64
-  ) -> Action {
-    guard case .readState(linearizable: false, _, let then, let failure) = action else {
-      return action
-    }
-    return .readState(
-      linearizable: false,
-      then: { [self] model in
-        if let known = known(key, model.catalog, at: clock()) { return .respond(known) }
-        let (next, first) = (then(model), first ?? model.catalog)
-        if case .respond(let response) = next, first.isIdentical(to: model.catalog) {
-          keep(response, as: key)
-        }
-        return sharingSteps(next, as: key, since: first, clock)
-      }, failure: failure)
-  }
-
-  /// Returns the response to reuse, if there is one.
-  private func known(_ key: Key, _ catalog: Catalog, at time: Int64) -> Response? {
-    state.withLock { state in
-      let second = time / 1_000_000
-      if state.second != second || state.catalog?.isIdentical(to: catalog) != true {
-        state = State(second: second, catalog: catalog)
-      }
-      return state.responses[key].flatMap {
-        $0.renderings >= Self.renderingsMax ? $0.response : nil
-      }
+extension Action {
+  /// Whether the action reads market data, which needs no leader.
+  fileprivate var isPublicRead: Bool {
+    switch self {
+    case .read(linearizable: false, _, _), .readState(linearizable: false, _, _, _): true
+    default: false
     }
   }
 
-  private func keep(_ response: Response, as key: Key) {
-    state.withLock { state in
-      let renderings = state.responses[key]?.renderings ?? 0
-      guard response.status == 200, renderings > 0 || state.responses.count < Self.keysMax else {
-        return
-      }
-      state.responses[key] = (response, renderings + 1)
+  /// Runs all steps of a public read at once. Otherwise each request of a crowd would start its own rendering before
+  /// the first had finished.
+  fileprivate func response(from model: ReadModel) -> Response {
+    switch self {
+    case .respond(let response): response
+    case .read(_, _, let render): render(model)
+    case .readState(_, _, let then, _): then(model).response(from: model)
+    default: ServiceResponse.readFailed
     }
   }
 }
