@@ -81,7 +81,7 @@ def traders(cluster):
 
 @pytest.fixture(scope="module")
 def scattered(cluster):
-    """A customer with old orders in more markets than one step of a query may fetch blocks, and a time among them."""
+    """A customer with old orders in more markets than one query may fetch blocks, and a time among them."""
     symbols = [f"C{number}USDT" for number in range(101)]
     for symbol in symbols:
         cluster.admin("POST", "/admin/v1/assets", {"name": symbol[:-4], "scale": 4})
@@ -175,12 +175,18 @@ def test_the_journal_reaches_into_the_bucket(cluster, store, before, tmp_path, m
     assert (tmp_path / "j").read_text().count(",trade,") >= 4 * TRADES
 
 
-def test_a_query_over_many_markets_fetches_one_block_of_each_in_steps(cluster, scattered, before):
+def test_a_query_over_too_many_blocks_is_refused_and_a_smaller_one_answered(cluster, scattered, before):
     trader, middle = scattered
     fetches = cluster.metrics(0)["castle_history_fetches_total"]
+    with pytest.raises(Refused) as refusal:
+        trader.get("/castle/v1/orders", endTime=middle, limit=1)
+    assert (refusal.value.status, refusal.value.code) == (400, -1127)
+    # The steps before the limit have fetched their blocks.
+    assert cluster.metrics(0)["castle_history_fetches_total"] <= fetches + 100
+    assert len(trader.get("/castle/v1/orders", symbol="C50USDT", endTime=middle + 86_400_000)["orders"]) == 20
+    # Cached blocks do not count.
     newest, = trader.get("/castle/v1/orders", endTime=middle, limit=1)["orders"]
     assert newest["time"] == middle
-    assert len(trader.get("/castle/v1/orders", symbol="C50USDT", endTime=middle + 86_400_000)["orders"]) == 20
     assert cluster.metrics(0)["castle_history_fetches_total"] == fetches + 101
 
 

@@ -18,10 +18,10 @@ extension RequestPipeline {
     case .respond(let response): return .respond(response)
     case .steps(let action): return action
     case .readProof(let response): return readProof(response)
-    case .readState(let next):
+    case .readState(let isSameQuery, let next):
       let (key, time) = (caller.key.id, call.parameters.now)
       return .readState(
-        payer: .account(caller.account.id),
+        payer: isSameQuery ? .sameQuery : .account(caller.account.id),
         then: { model in
           guard let now = model.catalog.directory.credential(key), now.isActive(at: time) else {
             return .respond(.error(.keyRejected))

@@ -24,8 +24,8 @@ struct Caller: Sendable {
 enum HandlerResult: Sendable {
   case respond(Response)
   case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
-  /// Reads the state, then continues with the returned result.
-  case readState(@Sendable (ReadModel) throws -> HandlerResult)
+  /// Reads the state, then continues with the returned result. See `Payer.sameQuery` for `isSameQuery`.
+  case readState(isSameQuery: Bool = false, @Sendable (ReadModel) throws -> HandlerResult)
   /// Continues a long read whose first step was `readState`, or starts a public one.
   case steps(Action)
   /// Reads the proof of liabilities, which is `nil` if none is published.

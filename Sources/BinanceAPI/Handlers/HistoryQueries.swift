@@ -19,13 +19,11 @@ enum HistoryQueries {
     let filter = try filter(parameters, catalog)
     let status = try word("status", parameters) { OrderStatus(text: $0) }
     let (account, unit) = (caller.account.id, parameters.timeUnit)
-    return .inSteps(HistoryPageReader(ordersOf: account, filter, status: status)) { reader, model in
-      guard let page = try reader.read(model) else { return nil }
-      return .respond(
-        respond("orders", page, size: 640) { order, json in
-          guard let symbol = model.catalog.symbol(order.symbol) else { return }
-          OrderJSON(symbol, model.catalog, unit).queried(order, into: &json)
-        })
+    return read(HistoryPageReader(ordersOf: account, filter, status: status)) { page, catalog in
+      respond("orders", page, size: 640) { order, json in
+        guard let symbol = catalog.symbol(order.symbol) else { return }
+        OrderJSON(symbol, catalog, unit).queried(order, into: &json)
+      }
     }
   }
 
@@ -35,14 +33,12 @@ enum HistoryQueries {
   ) throws(APIError) -> HandlerResult {
     let filter = try filter(parameters, catalog)
     let (account, unit) = (caller.account.id, parameters.timeUnit)
-    return .inSteps(HistoryPageReader(tradesOf: account, filter)) { reader, model in
-      guard let page = try reader.read(model) else { return nil }
-      return .respond(
-        respond("trades", page, size: 320) { trade, json in
-          guard let symbol = model.catalog.symbol(trade.symbol) else { return }
-          let asset = model.catalog.asset(trade.commissionAsset)
-          OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
-        })
+    return read(HistoryPageReader(tradesOf: account, filter)) { page, catalog in
+      respond("trades", page, size: 320) { trade, json in
+        guard let symbol = catalog.symbol(trade.symbol) else { return }
+        let asset = catalog.asset(trade.commissionAsset)
+        OrderJSON(symbol, catalog, unit).trade(trade, commissionAsset: asset, into: &json)
+      }
     }
   }
 
@@ -88,6 +84,21 @@ enum HistoryQueries {
             then: { (try? step($0)) ?? .respond(.error(.unexpected)) },
             failure: .error(ErrorCode.noLeader))
         })
+    }
+  }
+
+  /// Reads a page in steps. The response names the index of the `first` step, because the page lacks later rows.
+  private static func read<Value>(
+    _ reader: HistoryPageReader<Value>, since first: UInt64? = nil,
+    _ render: @escaping @Sendable (HistoryPage<Value>, Catalog) -> Response
+  ) -> HandlerResult {
+    .readState(isSameQuery: first != nil) { model in
+      var reader = reader
+      let index = first ?? model.appliedIndex
+      guard let page = try reader.read(model) else { return read(reader, since: index, render) }
+      var response = render(page, model.catalog)
+      response.index = index
+      return .respond(response)
     }
   }
 

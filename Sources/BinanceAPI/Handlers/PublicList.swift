@@ -1,6 +1,7 @@
 // PublicList: renders a JSON array of market data, in steps if it is long.
 //
-// Invariants: the items are chosen once; each is rendered from the state at its own step.
+// Invariants: the items are chosen once; each is rendered from the state at its own step; the response names the index
+// of the first step, which all of them reflect.
 // Not here: the items and their formats (MarketRoutes, MarketTickers, GeneralEndpoints).
 
 import Gateway
@@ -22,25 +23,29 @@ struct PublicList<Item: Sendable>: Sendable {
 
   /// Returns the read of a list with at most about `count` items.
   func action(expecting count: Int) -> Action {
-    guard count <= itemsPerStep else { return step(nil, after: []) }
+    guard count <= itemsPerStep else { return step(nil, after: [], since: nil) }
     return MarketRoutes.read { try respond(try array(of: try items($0)[...], $0), $0) }
   }
 
   /// - Parameters:
   ///   - rest: the items that are left, or `nil` for the first step.
   ///   - arrays: the results of the earlier steps.
-  private func step(_ rest: ArraySlice<Item>?, after arrays: [[UInt8]]) -> Action {
+  ///   - first: the log index of the first step.
+  private func step(_ rest: ArraySlice<Item>?, after arrays: [[UInt8]], since first: UInt64?)
+    -> Action
+  {
     .readState(
-      linearizable: false,
+      linearizable: false, payer: first == nil ? .client : .sameQuery,
       then: { model in
         do {
+          let index = first ?? model.appliedIndex
           let rest = try rest ?? items(model)[...]
           let arrays = arrays + [try array(of: rest.prefix(itemsPerStep), model)]
           guard rest.count <= itemsPerStep else {
-            return step(rest.dropFirst(itemsPerStep), after: arrays)
+            return step(rest.dropFirst(itemsPerStep), after: arrays, since: index)
           }
           var response = try respond(Self.joined(arrays), model)
-          response.index = model.appliedIndex
+          response.index = index
           return .respond(response)
         } catch { return .respond(.error(.unexpected)) }
       }, failure: .error(ErrorCode.noLeader))

@@ -41,6 +41,8 @@ public enum Payer: Sendable {
   case client
   /// The request's address and an authenticated account.
   case account(AccountID)
+  /// The payer of the preceding step. The two steps also share one limit on archive blocks.
+  case sameQuery
   /// Nobody, because the read does no work and the response to a write waits for it.
   case nobody
 }

@@ -14,8 +14,8 @@ import Synchronization
 final class ArchiveThreads: Sendable {
   /// How many blocks are fetched at once.
   private static let fetchers = 4
-  /// The maximum number of blocks that one query may fetch. It is smaller than the cache, so that a query cannot evict
-  /// its own blocks.
+  /// The maximum number of blocks that a query may fetch: in all steps of a page or a list of market data, or in one
+  /// step of a statement. It is smaller than the cache, so that a query cannot evict its own blocks.
   private static let blocksMax = 100
   /// The timeout per block in seconds. Two attempts fit within the request timeout.
   private static let fetchTimeout = 4.0
@@ -76,8 +76,10 @@ final class ArchiveThreads: Sendable {
       return reject(query, ServiceResponse.archiveUnavailable)
     }
     var query = query
-    query.blocksMissed += blocks.count
-    guard query.blocksMissed <= Self.blocksMax else {
+    let missed = query.blocksMissed ?? Counter()
+    query.blocksMissed = missed
+    missed.add(UInt64(blocks.count))
+    guard missed.current <= Self.blocksMax else {
       return reject(query, ServiceResponse.tooManyArchiveBlocks)
     }
     schedule(blocks[...], for: query)

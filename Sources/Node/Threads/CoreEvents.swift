@@ -45,8 +45,8 @@ struct Query: Sendable {
   var isLinearizable: Bool
   /// The deadline on the monotonic clock.
   var until: Int64
-  /// The number of archive blocks that the query has had to fetch.
-  var blocksMissed = 0
+  /// The number of archive blocks that the query has had to fetch, which several of its steps may share.
+  var blocksMissed: Counter?
   /// The connection that waits for the result, if the query can be dropped when it closes.
   var client: ClientPresence?
   /// `nil` for the queries of the node and of operators, which never wait behind those of clients.

@@ -81,10 +81,12 @@ extension Venue {
     let (venue, markets) = (try Venue(), 610)
     try venue.list(markets: markets)
     for number in 0..<markets { try venue.trade(number) }
+    let index = venue.model.appliedIndex
     // The first of these markets is read in the first step, and the second in a later one.
     let (page, steps, _) = try venue.run(venue.action("GET", "/castle/v1/trades", "limit=2")) {
       for number in [markets - 1, 0] { try venue.trade(number) }
     }
+    #expect(page.index == index)
     let trades = page.json["trades"]?.elements
     #expect(steps > 1 && trades?.compactMap { $0["id"]?.integer } == [1, 1])
     #expect(trades?.compactMap { $0["symbol"]?.text } == [1, 2].map { Venue.name(markets - $0) })
@@ -114,11 +116,12 @@ extension Venue {
     ] {
       let action = venue.open("/api/v3/\(path)", query)
       if case .readState(let linearizable, _, _, _) = action { #expect(!linearizable) }
-      let (response, steps, _) = try venue.run(action)
+      let index = venue.model.appliedIndex
+      let (response, steps, _) = try venue.run(action) { try venue.trade(0) }
       let json = try JSONValue.parse(response.body, bytesMax: 4 << 20)
       let list = (json["symbols"] ?? json).elements
       #expect(list?.compactMap { $0["symbol"]?.text } == Array(names.prefix(count)), "\(path)")
-      #expect(steps == expected && response.index == venue.model.appliedIndex, "\(path)")
+      #expect(steps == expected && response.index == index, "\(path)")
     }
   }
 

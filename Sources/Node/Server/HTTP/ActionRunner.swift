@@ -45,9 +45,10 @@ struct ActionRunner: Sendable {
 
   /// Runs one step of a multi-step action, then the action that it yields.
   ///
-  /// - Parameter earlier: the payer of the read that directly precedes the step, if one does.
+  /// - Parameter earlier: the payer and the archive blocks of the read that directly precedes the step, if one does.
   private func runStep(
-    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, earlier: Payer? = nil,
+    _ step: Action, _ slot: ResponseSlot, on loop: LoopState,
+    earlier: (payer: Payer, blocks: Counter)? = nil,
     retry: @escaping () -> Void
   ) {
     let resume: (Action) -> Void = { [unowned loop] next in
@@ -63,17 +64,23 @@ struct ActionRunner: Sendable {
       metrics.submitted.add()
       loop.submit(command, ticket: ticket, to: queues.core)
     case .readState(let linearizable, let named, let then, let failure):
-      let payer = if case .client = named { earlier ?? named } else { named }
+      let charged: (payer: Payer, blocks: Counter) =
+        switch named {
+        case .sameQuery: earlier ?? (named, Counter())
+        case .client: (earlier?.payer ?? named, Counter())
+        case .account, .nobody: (named, Counter())
+        }
       let resumeRead: (Action) -> Void = { [unowned loop] next in
         guard case .readState = next else { return resume(next) }
-        runStep(next, slot, on: loop, earlier: payer, retry: retry)
+        runStep(next, slot, on: loop, earlier: charged, retry: retry)
       }
       let waiting = LoopState.Waiting.step(slot, resumeRead, failure: failure)
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
       let query = Query(
         ticket: ticket, kind: .next(then), isLinearizable: linearizable,
         until: SystemClock.monotonic() + LoopState.requestTimeout,
-        client: slot.connection.presence(for: slot.number), sender: slot.sender(for: payer),
+        blocksMissed: charged.blocks, client: slot.connection.presence(for: slot.number),
+        sender: slot.sender(for: charged.payer),
         isContinuation: earlier != nil)
       send(query, on: loop)
     case .mail(let mail, isAwaited: false, let then):
@@ -161,7 +168,7 @@ extension ResponseSlot {
   fileprivate func sender(for payer: Payer) -> QuerySender? {
     switch payer {
     case .nobody: nil
-    case .client: connection.sender(of: number)
+    case .client, .sameQuery: connection.sender(of: number)
     case .account(let account):
       connection.sender(of: number).map { QuerySender(address: $0.address, account: account) }
     }
