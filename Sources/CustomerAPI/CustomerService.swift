@@ -119,7 +119,7 @@ struct CustomerCall: Sendable {
   /// has a `ReadModel` uses only the model's catalog.
   private(set) var initialCatalog: Catalog
   let secrets: SecretBox
-  let steps: UserSteps
+  private(set) var steps: UserSteps
 
   var vault: Vault { api.flow.vault }
   var time: Int64 { steps.time }
@@ -150,6 +150,8 @@ struct CustomerCall: Sendable {
       }
       try api.site.check(request.method, headers, token)
       let run: @Sendable (CustomerCall, AuthenticatedUser) throws -> Action = { call, caller in
+        var call = call
+        call.steps = call.steps.paid(by: caller.user.account)
         do {
           return try handler(call, caller, arguments)
         } catch UserError.unknown(let object) where !isRetry && [.asset, .network].contains(object)
@@ -217,7 +219,7 @@ struct CustomerCall: Sendable {
   func readState(
     _ caller: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, User) throws -> Action
   ) -> Action {
-    steps.readState(payer: .account(caller.user.account)) { [time] model in
+    steps.paid(by: caller.user.account).readState { [time] model in
       let directory = model.catalog.directory
       guard let session = directory.session(caller.session.id), time < session.end,
         let user = directory.user(session.user)

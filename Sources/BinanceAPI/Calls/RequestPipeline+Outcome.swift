@@ -91,6 +91,7 @@ extension RequestPipeline {
       return .respond(result)
     }
     return .readState(
+      payer: .account(pay.account),
       then: { model in
         guard let detail = try? FundsRejection(rejection, of: pay, model, at: stamp) else {
           return .respond(result)

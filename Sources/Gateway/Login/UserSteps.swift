@@ -17,9 +17,18 @@ public struct UserSteps: Sendable {
   /// The id that all copies of the request share, or `nil` if it has no `Idempotency-Key`.
   package let requestID: RequestID?
 
+  private var payer = Payer.client
+
   public init(time: Int64, requestID: RequestID? = nil) {
     self.time = time
     self.requestID = requestID
+  }
+
+  /// Returns these steps, with their reads charged to an authenticated account.
+  public func paid(by account: AccountID) -> UserSteps {
+    var steps = self
+    steps.payer = .account(account)
+    return steps
   }
 
   public static func fail(_ error: UserError) -> Action { .respond(error.response) }
@@ -80,9 +89,7 @@ public struct UserSteps: Sendable {
   }
 
   /// Continues with `then` after a linearizable read.
-  public func readState(
-    payer: Payer = .client, _ then: @escaping @Sendable (ReadModel) throws -> Action
-  ) -> Action {
+  public func readState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
     .readState(
       payer: payer,
       then: { model in

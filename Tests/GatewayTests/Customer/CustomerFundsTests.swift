@@ -54,6 +54,17 @@ import Testing
 
   // MARK: Withdrawals
 
+  @Test func `the account pays for every read of a withdrawal`() throws {
+    let payee = try funds.payee()
+    funds.venue.payers = []
+    #expect(funds.withdraw("1", to: payee).status == 200)
+    #expect(funds.send("DELETE", "withdrawals/unknown").status == 404)
+    let accounts = funds.venue.payers.map { payer -> AccountID? in
+      if case .account(let account) = payer { account } else { nil }
+    }
+    #expect(accounts.count >= 4 && accounts.allSatisfy { $0 == funds.account }, "\(accounts)")
+  }
+
   @Test func `a withdrawal locks funds, is listed and can be cancelled`() throws {
     let payee = try funds.payee()
     let made = funds.withdraw("1,2", to: payee)

@@ -29,6 +29,8 @@ final class Venue {
   private(set) var runs: [EventBatch] = []
   /// The steps taken to handle requests, in order.
   var steps: [String] = []
+  /// The payers of the `readState` steps, in order.
+  var payers: [Payer] = []
   /// The emails that the gateway has sent.
   var mails: [Mail] = []
   /// The time used by the gateway and for entry timestamps.
@@ -158,7 +160,9 @@ final class Venue {
       let outcome = WriteOutcome.reply(apply(request), index: index, stamp: time)
       afterNextSubmit.take()?(self)
       return finish(then(outcome))
-    case .readState(_, _, let then, _): return finish(measure(then))
+    case .readState(_, let payer, let then, _):
+      payers.append(payer)
+      return finish(measure(then))
     case .offload(_, let then, _): return finish(then())
     case .mail(let mail, _, let then):
       mails.append(mail)
