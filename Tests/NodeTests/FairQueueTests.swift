@@ -171,6 +171,23 @@ private struct Flooder {
     #expect((0..<5).map { _ in publisher.run()?.client } == [1, 0, 1, 0, 0])
   }
 
+  @Test(arguments: [30, 300])
+  func `a client has few unfinished reads, however many it sends`(reads: Int) {
+    // The client's number is the step of its read.
+    var (publisher, unfinished, most, finished) = (Publisher(), 0, 0, 0)
+    for _ in 0..<reads { publisher.send(1, from: "a") }
+    while let step = publisher.run()?.client {
+      if step == 1 { unfinished += 1 }
+      most = max(most, unfinished)
+      if step < 5 {
+        publisher.send(step + 1, from: "a", isContinuation: true)
+      } else {
+        (unfinished, finished) = (unfinished - 1, finished + 1)
+      }
+    }
+    #expect(most == FairQueue.unfinishedMax && finished == reads)
+  }
+
   @Test(arguments: [(1, 0, 4096), (1, 1, 4096), (1000, 1, 4096), (1, 100, 8111)])
   func `a client that fills the queue leaves room for others`(
     addresses: Int, accounts: Int, expected: Int

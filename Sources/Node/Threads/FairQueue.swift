@@ -20,6 +20,8 @@ struct FairQueue {
   static let lead: Int64 = 5000
   /// The highest charge for one query. A longer one was probably interrupted, which is not its sender's fault.
   static let costMax: Int64 = 100_000
+  /// The number of waiting later steps at which a lane starts no more queries. Each holds a partial result.
+  static let unfinishedMax = 8
 
   private var lanes: [LaneKey: Lane] = [:]
   private var addresses: [String: Address] = [:]
@@ -183,7 +185,8 @@ extension FairQueue {
     }
 
     func removeNext() -> Entry {
-      wasFirstStep = steps.later.isEmpty || !wasFirstStep && !steps.first.isEmpty
+      let mayStart = !steps.first.isEmpty && steps.later.count < FairQueue.unfinishedMax
+      wasFirstStep = steps.later.isEmpty || !wasFirstStep && mayStart
       return wasFirstStep ? steps.first.removeFirst() : steps.later.removeFirst()
     }
   }
@@ -193,6 +196,7 @@ extension FairQueue {
     private var entries = CircularBuffer<Entry>(initialCapacity: 2)
 
     var isEmpty: Bool { entries.isEmpty }
+    var count: Int { entries.count }
 
     mutating func append(_ entry: Entry) { entries.append(entry) }
 
