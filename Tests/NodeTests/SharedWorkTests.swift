@@ -3,6 +3,7 @@
 import BinanceAPI
 import Gateway
 import Market
+import NIOPosix
 import Schema
 import TestSupport
 import Testing
@@ -95,6 +96,27 @@ import Wire
       actions.allSatisfy {
         if case .respond(let response) = $0 { response.status == 200 } else { false }
       })
+  }
+
+  @Test func `a read in steps reports overload when too many requests wait`() {
+    final class Client: ResponseSink {
+      var codes: [Int?] = []
+      func respond(_ number: UInt64, _ response: Response) {
+        codes.append(response.error.map { Int($0.code) })
+      }
+      func flushIfNeeded() {}
+    }
+    let (client, runner) = (Client(), ActionRunner(queues: NodeQueues(), metrics: Metrics()))
+    let slot = ResponseSlot(connection: client, number: 0)
+    let loop = LoopState(
+      loop: MultiThreadedEventLoopGroup.singleton.next(), index: 0, metrics: runner.metrics,
+      requests: RequestLog(), feed: StreamFeed())
+    while loop.issue(.read(slot)) != nil {}
+    // A request that may have been executed keeps its own error.
+    for failure in [ErrorCode.noLeader, ErrorCode.unknown] {
+      runner.run(.readState(then: { _ in .barrier }, failure: .error(failure)), slot, on: loop) {}
+    }
+    #expect(client.codes == [-1008, -1007])
   }
 
   @Test func `a long step is reported for 30 to 60 seconds`() {

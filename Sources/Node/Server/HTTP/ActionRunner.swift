@@ -75,7 +75,11 @@ struct ActionRunner: Sendable {
         runStep(next, slot, on: loop, earlier: charged, retry: retry)
       }
       let waiting = LoopState.Waiting.step(slot, resumeRead, failure: failure)
-      guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
+      guard let ticket = loop.issue(waiting) else {
+        // A read of the trading API gives the cause, where its `failure` would name none.
+        let isVague = failure.error?.code == ErrorCode.noLeader.code
+        return slot.send(isVague ? ServiceResponse.overloaded : failure)
+      }
       let query = Query(
         ticket: ticket, kind: .next(then), isLinearizable: linearizable,
         until: SystemClock.monotonic() + LoopState.requestTimeout,
