@@ -183,9 +183,7 @@ public struct Exchange: ~Copyable {
     case .setCountdown(let set):
       ReplyCodec.pack(try setCountdown(set, key, stamp), at: stamp, into: &reply)
     case .endListening(let end):
-      let payer = try payer(of: request.command, key, stamp)
       ReplyCodec.pack(try endListening(end, key, stamp, &events), at: stamp, into: &reply)
-      charge(payer, stamp)
     default:
       ReplyCodec.pack(
         try perform(request.command, key, stamp, &events), at: stamp, into: &reply)

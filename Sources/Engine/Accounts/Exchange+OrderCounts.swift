@@ -14,10 +14,11 @@ extension Exchange {
   private static let dailyReserve = 10_000
 
   /// Returns the quote amount from which a trade is worth its rows. It is half of the minimum order value, because an
-  /// order of that value can fill at a better price.
+  /// order of that value can fill at a better price. A symbol without a minimum borrows one.
   @inline(__always)
   private func realValue(_ symbol: SymbolIndex) -> Int64 {
-    max(1, symbols.states[symbol].filters.minNotional / 2)
+    let own = symbols.states[symbol].filters.minNotional
+    return max(1, (own > 0 ? own : symbols.lowestMinNotional(symbols.states[symbol].quote)) / 2)
   }
 
   /// Lowers the counts for each order whose executed value reaches `realValue` with this trade. `taker` is an account,
@@ -31,7 +32,7 @@ extension Exchange {
     let (least, makerQuote) = (realValue(symbol), book.orders.view(maker).executedQuote)
     guard min(takerQuote, makerQuote) < least, !areRelated(taker, account) else { return }
     // Otherwise two customers could trade for nothing, and only the daily limit would stop them.
-    let isPaid = symbols.states[symbol].filters.minNotional > 0 && fees.earns()
+    let isPaid = fees.earns()
     if takerQuote < least, quote >= least - takerQuote {
       shared.accounts.countFirstFill(taker, isMaker: false, lowersDay: isPaid, at: stamp)
     }
@@ -41,21 +42,24 @@ extension Exchange {
   }
 
   /// Counts a new iceberg's further slices if their trades would cost next to nothing. Counting them when they trade
-  /// would let one customer use up the limit of another.
+  /// would let one customer use up the limit of another. `admitted` is the admission's price, and `nil` for a pending leg.
   @inline(never)
   mutating func countSlices(
-    of order: PlaceOrder, quantity: Int64, _ account: AccountIndex, _ symbol: SymbolIndex,
-    _ stamp: Int64
+    of order: PlaceOrder, quantity: Int64, admitted: Int64?, _ account: AccountIndex,
+    _ symbol: SymbolIndex, _ stamp: Int64
   ) {
     let slice = order.conditional.icebergQuantity
     guard isAt(Behaviour.countedWrites), slice > 0, quantity > slice else { return }
     let further = UInt32(clamping: (quantity - 1) / slice)
-    let price =
-      order.conditional.peg == .none ? order.price : symbols.referencePrice(symbol, at: stamp) ?? 0
-    let value = Amounts.scaled(price, times: slice, over: symbols.states[symbol].baseUnit) ?? .max
-    let hasMinimum = symbols.states[symbol].filters.minNotional > 0
-    let isSmall = hasMinimum && value < realValue(symbol)
-    guard isSmall || !hasMinimum || !chargesCommission(symbol, order.side) else { return }
+    var price: Int64? = order.price
+    if order.conditional.peg != .none {
+      price =
+        (order.type.waitsForPrice ? nil : admitted) ?? symbols.referencePrice(symbol, at: stamp)
+    }
+    let unit = symbols.states[symbol].baseUnit
+    let value = price.flatMap { Amounts.scaled($0, times: slice, over: unit) } ?? .max
+    let isSmall = value < realValue(symbol)
+    guard isSmall || !chargesCommission(symbol, order.side) else { return }
     shared.accounts.addCounts(
       OrderCounts(in10Seconds: isSmall ? further : 0, inDay: further), account, at: stamp)
   }
@@ -84,11 +88,14 @@ extension Exchange {
   }
 
   /// Returns the account whose daily count pays for a command that a customer can repeat at will, or `nil` for any
-  /// other command. Throws if that count is used up. Commands that secure an account are never rejected here.
+  /// other command. Throws if that count is used up. Commands that secure an account never count. Closing a listen key
+  /// needs no signature, so counting it would also let anybody who knows an API key stop the account's trading.
   func payer(of command: Command, _ key: KeyID, _ stamp: Int64) throws(Rejection) -> AccountIndex? {
     let rejection: Rejection
     switch command {
-    case .transfer, .setAccountDiscount, .endListening: rejection = .tooManyOrdersDay
+    // A client repeats a transfer to learn its outcome.
+    case .transfer(let transfer) where funds.movements.contains(.transfer, transfer.id): return nil
+    case .transfer, .setAccountDiscount: rejection = .tooManyOrdersDay
     case .users(.setProfile): rejection = .limitReached
     default: return nil
     }

@@ -19,6 +19,9 @@ extension Exchange {
   /// The visits to deposits that cost one unit of work.
   private static let visitsPerUnit = 4
 
+  /// Whether the sweep waits until deposits are enabled again. It would otherwise hold each deposit for an operator.
+  var isSweepPaused: Bool { funds.sweep != nil && settings.disabledFeatures.contains(.deposits) }
+
   /// Returns the argument for `endWaits`.
   func depositLevels(before command: UserCommand, _ stamp: Int64) -> DepositLevels {
     var levels = DepositLevels(required: policy.identityChecks.depositLevel)
@@ -74,7 +77,7 @@ extension Exchange {
   /// Advances the sweep by the share for unfinished work. Each deposit that has waited is credited, screened or held.
   @inline(never)
   mutating func continueSweep(_ stamp: Int64, _ events: inout EventBatch) {
-    guard let sweep = funds.sweep else { return }
+    guard let sweep = funds.sweep, !isSweepPaused else { return }
     events.claim()
     var (due, visits, next) = ([String](), 0, DepositPlace?.none)
     funds.deposits.byAge.each(from: sweep.next) { place, _ in

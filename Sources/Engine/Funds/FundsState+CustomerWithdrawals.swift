@@ -37,6 +37,7 @@ extension FundsState {
     guard withdrawals.all.count < OpenWithdrawals.countMax else {
       throw shared.reached(.openWithdrawals)
     }
+    try cancelled.check(pay.account, stamp, shared)
     try checkMovementLimit(users, shared)
 
     shared.ledger.hold(account, pay.asset, amount: pay.amount)

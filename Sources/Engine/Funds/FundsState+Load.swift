@@ -83,6 +83,7 @@ extension FundsState {
         withdrawals.add(withdrawal, of: mainAccount(of: withdrawal.account, shared), hash: hash)
       } else {
         movements.close(withdrawal.id, withdrawal.state)
+        cancelled.add(closed: withdrawal)
       }
     }
   }

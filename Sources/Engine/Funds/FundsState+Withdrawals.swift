@@ -42,6 +42,7 @@ extension FundsState {
     guard withdrawals.all.count < OpenWithdrawals.countMax else {
       throw shared.reached(.openWithdrawals)
     }
+    if key != .admin { try cancelled.check(request.account, stamp, shared) }
     try checkMovementLimit(users, shared)
     shared.ledger.hold(account, request.asset, amount: request.amount + request.fee)
     var withdrawal = Withdrawal(
@@ -209,6 +210,7 @@ extension FundsState {
     } else {
       withdrawals.remove(index)
       movements.close(withdrawal.id, withdrawal.state)
+      cancelled.add(closed: withdrawal)
     }
   }
 

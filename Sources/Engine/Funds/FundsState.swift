@@ -12,6 +12,7 @@ struct FundsState: ~Copyable {
   /// The ids of booked funds movements.
   var movements = MovementIDs()
   var withdrawals = OpenWithdrawals()
+  var cancelled = CancelledWithdrawals()
   var networks = NetworkTable()
   var payees = PayeeTable()
   var addresses = AddressTable()

@@ -110,10 +110,11 @@ extension Exchange {
     _ command: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex,
     _ first: OrderAdmission, _ second: OrderAdmission?, _ stamp: Int64, _ events: inout EventBatch
   ) -> ListPlaced {
-    for leg in command.legs {
+    for (i, leg) in command.legs.enumerated() {
       shared.accounts.countOrder(account, at: stamp)
       let quantity = command.kind.passesProceeds ? command.legs[0].quantity : leg.quantity
-      countSlices(of: leg, quantity: quantity, account, symbol, stamp)
+      let admitted = i == 0 ? first.price : second?.price
+      countSlices(of: leg, quantity: quantity, admitted: admitted, account, symbol, stamp)
     }
     let list = open(command, account, symbol, stamp)
     var views: [OrderView] = []

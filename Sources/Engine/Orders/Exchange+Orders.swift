@@ -157,7 +157,9 @@ extension Exchange {
   ) -> (counts: OrderCounts, isPlain: Bool) {
     shared.accounts.countOrder(admission.account, at: stamp)
     if order.conditional.icebergQuantity > 0 {
-      countSlices(of: order, quantity: order.quantity, admission.account, admission.symbol, stamp)
+      countSlices(
+        of: order, quantity: order.quantity, admitted: admission.price, admission.account,
+        admission.symbol, stamp)
     }
     fills.removeAll()
     preventions.removeAll()

@@ -10,7 +10,9 @@ extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
     if hasUnfinishedWork || shared.restore.isPending { return 0 }
-    if funds.sweep != nil || !shared.restoreSteps.releasedDeposits.isEmpty { return 0 }
+    if funds.sweep != nil || !shared.restoreSteps.releasedDeposits.isEmpty, !isSweepPaused {
+      return 0
+    }
     let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }

@@ -67,6 +67,8 @@ struct SymbolTable: ~Copyable {
   private var orderMaxes: [Int64] = []
   /// Whether a MAX_ASSET limit has been set for any asset.
   private(set) var hasOrderMaxes = false
+  /// The result of `lowestMinNotional` for each asset. It is derived from the symbols, and has no rows.
+  private var lowestMinNotionals: [Int64] = []
   private var assetByName: [String: Int] = [:]
   private var symbolByName: [String: Int] = [:]
 
@@ -96,12 +98,22 @@ struct SymbolTable: ~Copyable {
     assetByName[asset.name] = assets.count
     assets.append(asset)
     orderMaxes.append(asset.orderMax)
+    lowestMinNotionals.append(0)
     if asset.orderMax > 0 { hasOrderMaxes = true }
   }
 
   /// Returns the asset's MAX_ASSET limit, or 0 if it has none.
   @inline(__always)
   func orderMax(_ asset: AssetID) -> Int64 { orderMaxes[Int(asset.value) - 1] }
+
+  /// Returns the lowest positive `minNotional` of the symbols with this quote asset, or 0 if none has one.
+  @inline(__always)
+  func lowestMinNotional(_ quote: AssetID) -> Int64 { lowestMinNotionals[Int(quote.value) - 1] }
+
+  private mutating func includeMinNotional(of info: SymbolInfo) {
+    let (new, old) = (info.filters.minNotional, lowestMinNotional(info.quote))
+    if new > 0, old == 0 || new < old { lowestMinNotionals[Int(info.quote.value) - 1] = new }
+  }
 
   func assetLimits(_ index: SymbolIndex) -> AssetLimits {
     AssetLimits(base: orderMax(states[index].base), quote: orderMax(states[index].quote))
@@ -119,6 +131,7 @@ struct SymbolTable: ~Copyable {
     guard let base = asset(info.base) else { preconditionFailure("the base asset does not exist") }
     symbolByName[info.name] = infos.count
     infos.append(info)
+    includeMinNotional(of: info)
     let state = SymbolState(
       id: info.id, base: info.base, quote: info.quote,
       baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
@@ -143,9 +156,13 @@ struct SymbolTable: ~Copyable {
   }
 
   mutating func setFilters(_ index: SymbolIndex, _ filters: SymbolFilters) {
+    let (old, quote) = (states[index].filters.minNotional, states[index].quote)
     states[index].filters = filters
     states[index].hasRules = filters.rules != .none
     infos[Int(index)].filters = filters
+    guard filters.minNotional != old else { return }
+    lowestMinNotionals[Int(quote.value) - 1] = 0
+    for info in infos where info.quote == quote { includeMinNotional(of: info) }
   }
 
   mutating func setStatus(_ index: SymbolIndex, _ status: SymbolStatus) {
