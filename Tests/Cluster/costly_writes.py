@@ -22,15 +22,18 @@ def bytes_written(cluster: Cluster) -> int:
 
 
 class Writer:
-    """Has the default limits. Each batch tries 900 prevented matches, and three tiny trades for their credit."""
+    """Has the default limits. Each batch tries three tiny trades for their credit, and 900 prevented matches.
+
+    The slices are worth 3 USDT, which is too much to count as small.
+    """
 
     SYMBOL = "JUNKUSDT"
     ORDERS = [
-        *[limit("SELL", 1000, quantity="0.006", icebergQty="0.00006")] * 9,
-        limit("BUY", 1000, quantity="0.054", selfTradePreventionMode="DECREMENT"),
         *(order for price in (999, 998, 997) for order in (
             limit("SELL", price, quantity="0.006"),
-            limit("BUY", 500_000, quantity="0.00001", timeInForce="IOC", selfTradePreventionMode="NONE")))]
+            limit("BUY", 500_000, quantity="0.00001", timeInForce="IOC", selfTradePreventionMode="NONE"))),
+        *[limit("SELL", 500, quantity="0.6", icebergQty="0.006")] * 9,
+        limit("BUY", 500, quantity="5.4", selfTradePreventionMode="DECREMENT")]
 
     def __init__(self, cluster: Cluster, tenths: float) -> None:
         self.cluster, self.batches, self.ids = cluster, int(300 * tenths), itertools.count()
@@ -41,7 +44,7 @@ class Writer:
         made = cluster.admin("POST", "/admin/v1/accounts", {"name": "writer"})
         post_all(cluster, "deposits", [
             {"account": "writer", "id": f"writer-{asset}", "asset": asset, "amount": amount}
-            for asset, amount in [("USDT", "300"), ("JUNK", "0.3")]])
+            for asset, amount in [("USDT", "3000"), ("JUNK", "6")]])
         self.customer = Customer(cluster, "writer", made["apiKey"], made["secretKey"], made["accountId"])
         cluster.wait_shown()
 

@@ -17,9 +17,10 @@ def cluster():
 
 def test_an_account_writes_no_more_than_its_order_limit_allows(cluster):
     counts = Writer(cluster, tenths=0.04).run(60)
-    # The last order of a window can exceed the limit of 100 by an iceberg's 99 further slices.
-    assert 0 < counts["orders"] + counts["matches"] < 200 * counts["windows"], counts
-    assert counts["rejected"] > 0
+    # A batch's last order takes the count far above the limit of 100, so a window has one batch of 16 orders with 903
+    # matches. If prevented matches did not count, it would have six.
+    assert 903 <= counts["matches"] <= 903 * counts["windows"], counts
+    assert counts["orders"] <= 16 * counts["windows"] and counts["rejected"] > 0, counts
 
 
 def test_operators_see_the_accounts_that_write_the_most(cluster):
@@ -34,7 +35,7 @@ def test_operators_see_the_accounts_that_write_the_most(cluster):
         found = [(one["name"], one["events"]) for one in writers if one["name"] != "writer"]
         assert found == [("busy", 204), ("calm", 84)]
     assert [line.split()[1:3] for line in exctl(cluster, "account", "writers", "--limit", "1")[1].splitlines()] == [
-        ["NAME", "EVENTS"], ["busy", "204"]]
+        ["NAME", "EVENTS"], [writers[0]["name"], str(writers[0]["events"])]]
     with pytest.raises(Refused) as error:
         cluster.admin("GET", "/admin/v1/reports/writers?limit=101")
     assert error.value.status == 400
