@@ -66,6 +66,18 @@ struct DepositSweepTests {
     #expect(credited == Array(repeating: [], count: 10) + [["t400"]])
   }
 
+  @Test func `the sweep pauses while deposits are disabled`() throws {
+    let venue = try venue(entry: 20)
+    for number in 0..<30 { entry(venue, report(number)) }
+    var credited = entry(venue, IdentityCheckTests.require(deposits: 0))
+    credited += entry(venue, .setFeatures(.deposits))
+    #expect(entry(venue).isEmpty && venue.world.lastEvents.isEmpty)
+    #expect(credited.count == 20 && venue.world.exchange.nextDeadline == nil)
+    entry(venue, .setFeatures([]))
+    #expect(venue.world.exchange.nextDeadline == 0)
+    #expect(credited + entry(venue) == (0..<30).map { "t\($0)" })
+  }
+
   @Test func `a deposit that has not waited for a level is left to its connector`() throws {
     let venue = try venue(entry: 20)
     var closed = FundsTests.network

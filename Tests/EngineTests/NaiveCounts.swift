@@ -11,7 +11,7 @@ struct NaiveCounts {
 
   /// Credits the orders of a trade between unrelated accounts.
   mutating func credit(_ trade: Trade, minNotional: Int64) {
-    let isPaid = minNotional > 0 && (trade.makerFee > 0 || trade.takerFee + trade.makerFee > 0)
+    let isPaid = trade.makerFee > 0 || trade.takerFee + trade.makerFee > 0
     let least = max(1, minNotional / 2)
     for (order, credit) in [(trade.taker, 1), (trade.maker, 5)]
     where order.executedQuote >= least && order.executedQuote - trade.quoteQuantity < least {
@@ -31,14 +31,26 @@ struct NaiveCounts {
 }
 
 extension NaiveExchange {
+  /// Returns the symbol's minimum order value, or else the lowest one in its quote asset.
+  private func minNotional(_ s: Int) -> Int64 {
+    let peers = symbols.map(\.info).filter { $0.quote == symbols[s].info.quote }
+    let own = symbols[s].info.filters.minNotional
+    return own > 0 ? own : peers.map(\.filters.minNotional).filter { $0 > 0 }.min() ?? 0
+  }
+
   /// Counts a new order, and the slices of an iceberg that could trade for next to nothing.
-  mutating func count(new order: PlaceOrder, quantity: Int64, _ s: Int, _ stamp: Int64) {
+  mutating func count(
+    new order: PlaceOrder, quantity: Int64, _ plan: NaivePlan?, _ s: Int, _ stamp: Int64
+  ) {
     counted.add(order.account, stamp)
     let (slice, info) = (order.conditional.icebergQuantity, symbols[s].info)
     guard slice > 0 else { return }
     let further = Int((Int128(quantity) + Int128(slice) - 1) / Int128(slice)) - 1
-    let price = order.conditional.peg == .none ? Int128(order.price) : averagePrice(s, stamp) ?? 0
-    let least = info.filters.minNotional
+    var price: Int128? = Int128(order.price)
+    if order.conditional.peg != .none {
+      price = averagePrice(s, stamp)
+      if let plan, !order.type.isParked { price = Int128(plan.price) }
+    }
     let all = commissions.last { $0.account == .operator && $0.symbol == info.id }?.commission
     let rates =
       all.map { $0.rates(order.side).maker + $0.rates(order.side.opposite).taker }
@@ -46,9 +58,9 @@ extension NaiveExchange {
     let hasTiers =
       !tiers.schedule.tiers.isEmpty
       && tiers.schedule.symbols.contains(info.id) != tiers.schedule.isExclusion
-    if least > 0, price * Int128(slice) / symbols[s].unit < Int128(max(1, least / 2)) {
+    if let price, price * Int128(slice) / symbols[s].unit < Int128(max(1, minNotional(s) / 2)) {
       counted.add(order.account, short: further, daily: further, stamp)
-    } else if least == 0 || (rates == 0 && !hasTiers) {
+    } else if rates == 0, !hasTiers {
       counted.add(order.account, short: 0, daily: further, stamp)
     }
   }
@@ -60,6 +72,6 @@ extension NaiveExchange {
     if [a, parents[a] ?? a].contains(where: { isSelf($0, b) || isSelf($0, parents[b] ?? b) }) {
       return
     }
-    counted.credit(trade, minNotional: symbols[s].info.filters.minNotional)
+    counted.credit(trade, minNotional: minNotional(s))
   }
 }

@@ -115,7 +115,8 @@ extension NaiveExchange {
     var views: [OrderView] = []
     for (leg, plan) in zip(command.legs, plans) {
       count(
-        new: leg, quantity: leg.quantity > 0 ? leg.quantity : command.legs[0].quantity, s, stamp)
+        new: leg, quantity: leg.quantity > 0 ? leg.quantity : command.legs[0].quantity, plan, s,
+        stamp)
       var view = newView(leg, plan, s, stamp)
       view.extras.list = OrderListID(nextList)
       symbols[s].nextOrder += 1

@@ -35,7 +35,7 @@ extension NaiveExchange {
     try checkConditionalCounts([order], lists: 0, s)
     if !keepsID, isReserved(order, stamp) { throw .duplicateClientOrderID }
     let plan = try plan(order, s, stamp)
-    count(new: order, quantity: order.quantity, s, stamp)
+    count(new: order, quantity: order.quantity, plan, s, stamp)
     fills = []
     preventions = []
     var view = newView(order, plan, s, stamp)
