@@ -42,7 +42,7 @@ extension Exchange {
   }
 
   /// Counts a new iceberg's further slices if their trades would cost next to nothing. Counting them when they trade
-  /// would let one customer use up the limit of another. `admitted` is the admission's price, and `nil` for a pending leg.
+  /// would let one customer use up the limit of another. `admitted` is the order's price, or `nil` for a pending leg.
   @inline(never)
   mutating func countSlices(
     of order: PlaceOrder, quantity: Int64, admitted: Int64?, _ account: AccountIndex,
