@@ -16,6 +16,7 @@ enum SMTPReply {
     let status = reply.dropFirst(4).prefix { $0 != " " }
     guard status.hasPrefix("5.") else {
       return isToRecipient && [501, 550, 551, 553].contains(code)
+        && unknownRecipient.contains { text.contains($0) }
     }
     return aboutMessage.contains(status) || status.hasPrefix("5.6.")
       || isToRecipient && aboutRecipient.contains(status)
@@ -25,6 +26,11 @@ enum SMTPReply {
     "sender", "relay access", "relaying", "relay not", "to relay", "auth", "client", "helo",
     "quota",
     "limit exceeded", "blocked",
+  ]
+  /// Without an enhanced status code, servers use the same reply codes for relaying and rate limits.
+  private static let unknownRecipient = [
+    "no such user", "no such recipient", "no such mailbox", "no mailbox here", "user unknown",
+    "unknown user", "unknown recipient", "user not found", "mailbox not found",
   ]
   /// Enhanced status codes (RFC 3463 and 7505): a mailbox or domain that is unknown, malformed, moved or disabled.
   private static let aboutRecipient: [Substring] = [

@@ -25,7 +25,8 @@ struct SMTPReplyTests {
     "554 5.7.1 <a@b.example>: Relay access denied", "550 relay not permitted",
     "554 5.7.1 <a@b.example>: Recipient address rejected: Access denied",
     "550 5.1.1 <v@castle.example>: Sender address rejected: undeliverable",
-    "550 Sender verify failed",
+    "550 Sender verify failed", "550 Relay denied", "550 Too many messages, try again later",
+    "553 sorry, that domain isn't in my list of allowed rcpthosts (#5.7.1)",
     "550 SMTP AUTH is required", "550 5.4.5 Daily user sending limit exceeded",
     "554 Message rejected: Email address is not verified", "5", "",
   ]) func `a temporary reply, or one that may be about the client, is not`(reply: String) {
