@@ -141,21 +141,21 @@ def test_a_deferred_recipient_holds_back_nobody_and_survives_leaders_and_restart
     with running(nodes=3) as venue:
         cluster = venue.cluster
         venue.postfix.start(smtpd_recipient_restrictions="check_recipient_access inline:{ {ada@example.com=450 full} }")
-        venue.warn("ada@example.com", 52)
+        venue.warn("ada@example.com", 10)
         venue.warn("bob@example.com", 45)
         venue.wait_warnings("bob@example.com", 45)
-        until(60, "the warnings are not postponed", lambda: 52 == sum(
+        until(60, "the warnings are not postponed", lambda: 10 == sum(
             record["details"].count(",") + 1
             for record in cluster.admin("GET", "/admin/v1/audit/search?action=mail.postponed")["records"]))
         cluster.kill(cluster.leader())
         cluster.leader()
-        venue.expect("mail_deferred", 52)
+        venue.expect("mail_deferred", 10)
         venue.clock.move(4 * DAY)
         for node in cluster.alive():
             cluster.kill(node, signal.SIGTERM)
         venue.postfix.start()
         cluster.serve(0, 1, 2)
-        venue.wait_warnings("ada@example.com", 52)
+        venue.wait_warnings("ada@example.com", 10)
         assert len(venue.warnings("bob@example.com")) < 2 * 45 and venue.total("mails_lost_total") == 0
         cluster.check_hashes()
 
@@ -178,10 +178,15 @@ def test_strangers_get_one_share_of_the_quota_across_nodes_and_restarts():
         venue.wait_warnings("ada@example.com", 1)
 
 
-def test_by_default_one_customer_causes_about_a_hundred_emails_a_day():
+def test_a_summary_follows_the_first_hundred_warnings_even_after_a_restart():
     with running() as venue:
         venue.warn("ada@example.com", 120)
         venue.warn("bob@example.com")
         venue.wait_warnings("bob@example.com", 1)
-        assert venue.total("mails_lost_total") == 15
-        venue.wait_warnings("ada@example.com", 105)
+        venue.wait_warnings("ada@example.com", 100)
+        until(60, "the audit log lacks the summary",
+              lambda: venue.cluster.admin("GET", "/admin/v1/audit/search?action=mail.withheld")["records"])
+        assert venue.total("mails_lost_total") == 0
+        venue.cluster.kill(0)
+        venue.cluster.serve(0)
+        assert venue.postfix.to("ada@example.com", "Notifications not sent", seconds=60)

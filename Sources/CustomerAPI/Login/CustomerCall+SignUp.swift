@@ -1,7 +1,7 @@
 // CustomerCall+SignUp: sign-up (registration), password reset and changes of email address.
 //
 // Invariants: responses do not reveal whether a name is registered; no user is stored until the
-// link is opened; a name gets at most three emails an hour across all nodes; every request counts against the quota.
+// link is opened; a name gets at most three emails an hour across all nodes.
 // Not here: email contents (MailComposer), links issued by operators (Admin).
 
 import Gateway
@@ -31,39 +31,54 @@ extension CustomerCall {
       })
   }
 
-  /// Sends the email that `write` composes, unless the recipient's hourly limit has been reached.
-  /// Responds with 202 either way, or with 429 if the share has no room for this client.
+  /// Continues unless the recipient's hourly limit has been reached, in which case it responds with 202.
+  private func book(_ name: LoginName, then: @escaping @Sendable (ReadModel) throws -> Action)
+    -> Action
+  {
+    steps.submit(.users(.bookMail(vault.mailSubject(of: name))), as: .edge) { [steps] reply, _ in
+      steps.readState { model in
+        guard reply == .wait(until: 0) else { return .respond(Self.accepted) }
+        return try then(model)
+      }
+    }
+  }
+
+  private static func accept(_ mail: Mail?) -> Action {
+    guard let mail else { return .respond(accepted) }
+    return .mail(mail, isAwaited: false) { _ in .respond(accepted) }
+  }
+
+  /// Continues three times an hour for each `subject` across all nodes, and otherwise responds with 429.
+  private func limit(_ subject: String, then: @escaping @Sendable () -> Action) -> Action {
+    steps.submit(.users(.bookMail(ShortHash(SHA256.of(subject.utf8)))), as: .edge) { reply, stamp in
+      guard case .wait(let until) = reply else { return UserSteps.fail(.unclear) }
+      return until > stamp ? UserSteps.fail(.wait((until - stamp) / 1_000_000 + 1)) : then()
+    }
+  }
+
+  /// Counts an anonymous request in `share`, and sends the email that `write` composes. The response does not depend on
+  /// whether there is an email.
   private func mail(
     to name: LoginName, _ share: MailQuota.Share, of quota: MailQuota,
     _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
     guard api.flow.slots.admitMail(at: time) else { return UserSteps.fail(.busy) }
-    let exhausted = UserSteps.fail(.wait(MailQuota.wait(at: time)))
-    let send = steps.submit(.users(.bookMail(vault.mailSubject(of: name))), as: .edge) {
-      [steps] reply, _ in
-      steps.readState { model in
-        guard reply == .wait(until: 0) else { return .respond(Self.accepted) }
-        try quota.refresh(model)
-        // A request without an email counts too, or the remaining room would reveal whether the name is registered.
-        guard quota.take(share, at: steps.time) else { return exhausted }
-        let done = Action.respond(Self.accepted)
-        let rest = try write(model).map { Action.mail($0, isAwaited: false) { _ in done } } ?? done
-        guard let note = quota.takeNote() else { return rest }
-        return steps.submit(.users(.note(note)), as: .edge) { _, _ in rest }
-      }
+    // Only a sign-up always causes an email, so only its refusal reveals nothing.
+    let refusal = share == .signUps ? UserSteps.fail(.wait(MailQuota.wait(at: time))) : nil
+    let send = book(name) { [steps] model in
+      try quota.refresh(model)
+      if !quota.take(share, at: steps.time), let refusal { return refusal }
+      // The mail thread writes any note that `write` causes. Waiting for it would reveal the account.
+      let note = quota.takeNote()
+      let rest = Self.accept(try write(model))
+      guard let note else { return rest }
+      return steps.submit(.users(.note(note)), as: .edge) { _, _ in rest }
     }
-    switch quota.level(of: share, at: time) {
-    case .plenty: return send
-    case .exhausted: return exhausted
-    case .scarce:
-      // One client must not take the rest. Until now, the many customers behind one address were not limited.
-      let client = ShortHash(
-        SHA256.of("castle mail \(share.rawValue) \(request.address.group)".utf8))
-      return steps.submit(.users(.bookMail(client)), as: .edge) { reply, stamp in
-        guard case .wait(let until) = reply, until > stamp else { return send }
-        return UserSteps.fail(.wait((until - stamp) / 1_000_000 + 1))
-      }
-    }
+    let level = quota.level(of: share, at: time)
+    if level == .exhausted, let refusal { return refusal }
+    // One client must not take the rest. Until now, the many customers behind one address were not limited.
+    return level == .plenty
+      ? send : limit("castle mail \(share.rawValue) \(request.address.group)") { send }
   }
 
   private func mailAddress(_ typed: String) throws(UserError) -> LoginName {
@@ -167,11 +182,13 @@ extension CustomerCall {
     }
     guard let composer = api.composer else { throw .unavailable(.mail) }
     let name = try mailAddress(typed)
-    return mail(to: name, .links, of: composer.quota) { [self] model in
+    return mail(to: name, .resetRequests, of: composer.quota) { [self] model in
       guard let user = vault.user(named: name, in: model.catalog.directory),
         !user.isOperator, user.state == .active || user.state == .pending
       else { return nil }
-      return composer.password(try profile(of: user, model), user, at: time)
+      var mail = composer.password(try profile(of: user, model), user, at: time)
+      mail.exceedsQuota = !composer.quota.take(.links, at: time)
+      return mail
     }
   }
 
@@ -187,33 +204,29 @@ extension CustomerCall {
     let name = try mailAddress(typed)
     return try prove(sent, caller, needsPassword: true) {
       [self] proof, user, secrets throws(UserError) in
-      guard let composer = api.composer else { return rename(caller, name, proof) }
-      // Consumes the code and notifies the old address.
-      let note = AuditNote(subject: user.id, action: "person.address", details: "")
-      let command = proven(.users(.note(note)), proof, secrets)
-      return steps.submit(command, as: caller.session.id) { [self] _, _ in
-        mail(to: name, .links, of: composer.quota) { [self] model in
-          let directory = model.catalog.directory
-          // A credentials change in the meantime cancels this request.
-          guard let user = directory.user(user.id), user.version == proof.version,
-            vault.user(named: name, in: directory) == nil
-          else { return nil }
-          return composer.address(name, user, in: language, at: time)
+      // The limit keeps a customer from probing for other users, and from using up the quota.
+      limit("castle address \(user.id.value)") { [self] in
+        guard let composer = api.composer else { return rename(caller, name, proof) }
+        // Consumes the code and notifies the old address.
+        let note = AuditNote(subject: user.id, action: "person.address", details: "")
+        let command = proven(.users(.note(note)), proof, secrets)
+        return steps.submit(command, as: caller.session.id) { [self] _, _ in
+          book(name) { [self] model in
+            let directory = model.catalog.directory
+            // A credentials change in the meantime cancels this request.
+            guard let user = directory.user(user.id), user.version == proof.version,
+              vault.user(named: name, in: directory) == nil
+            else { return .respond(Self.accepted) }
+            return Self.accept(composer.address(name, user, in: language, at: time))
+          }
         }
       }
     }
   }
 
-  /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
   private func rename(_ caller: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
-    let subject = ShortHash(SHA256.of("castle address \(caller.user.id.value)".utf8))
-    return steps.submit(.users(.bookMail(subject)), as: .edge) { [self] reply, stamp in
-      guard case .wait(let until) = reply, until <= stamp else {
-        return UserSteps.fail(.wait(3_600))
-      }
-      return change(caller.user.id, at: proof.version, to: name) { change in
-        write(.proven(ProvenCommand(proof: proof, command: change)), caller) { _ in Self.done }
-      }
+    change(caller.user.id, at: proof.version, to: name) { [self] change in
+      write(.proven(ProvenCommand(proof: proof, command: change)), caller) { _ in Self.done }
     }
   }
 

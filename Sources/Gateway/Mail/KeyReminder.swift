@@ -56,6 +56,8 @@ extension MailComposer {
       Self.when(key.terms.end, messages),
     ]
     let body = ["\(event).", facts.joined(separator: "\n"), messages.text("mail.keyReplace")]
-    return [notification(record, to: name, user, profile, event, body.map { .text($0) })]
+    return [
+      notification(record, to: name, user, profile, event, body.map { .text($0) }, topic: .routine)
+    ]
   }
 }

@@ -21,7 +21,14 @@ public struct Mail: Hashable, Sendable {
     case announcement
   }
 
+  /// A group of one customer's notifications that is limited separately.
+  enum Topic { case security, routine, summary }
+
   package var kind = Kind.link
+  /// `nil` unless a summary may replace this email.
+  var topic: Topic?
+  /// Whether the email must be counted as lost, because its share of the quota is used up.
+  package var exceedsQuota = false
   public var to: String
   /// The sender's display name; empty for none.
   public var senderName = ""
@@ -32,7 +39,7 @@ public struct Mail: Hashable, Sendable {
   /// The number of the audit record that this email reports; `nil` for an email that a user
   /// requested, and for a digest.
   public var record: UInt64?
-  /// The name in the Message-ID of a digest, which is an email about a customer's orders.
+  /// The name in the Message-ID of a digest: an email about a customer's orders or withheld notifications.
   package var digestName: String?
   /// The recipient of a notification.
   public var user = UserID.nobody

@@ -41,13 +41,44 @@ extension MailComposer {
     var body: [MailParagraph] = [.text("\(event)."), .text(facts.joined(separator: "\n"))]
     if let original = details["corrects"] {
       body.append(.text(messages.text("mail.correction", ["reference": Self.defanged(original)])))
-    } else if user.state == .active || user.state == .pending {
-      body += [
-        .text(messages.text("mail.lock")), .link(address(of: Link(.freeze, for: user, at: time))),
-      ]
+    } else {
+      body += freezeLink(user, messages, at: time)
     }
+    // A summary would not reach a former address, so a change of address is never withheld.
+    let topic: Mail.Topic? =
+      !device.formerLogin.isEmpty ? nil : Self.routineEvents.contains(key) ? .routine : .security
     return [profile.login, device.formerLogin].compactMap { LoginName($0) }
-      .filter(\.isMailAddress).map { notification(record, to: $0, user, profile, event, body) }
+      .filter(\.isMailAddress).map {
+        notification(record, to: $0, user, profile, event, body, topic: topic)
+      }
+  }
+
+  /// Returns the email that stands for `count` withheld notifications, of which `record` is the first.
+  func summary(
+    of count: Int, from record: UInt64, to id: UserID, _ model: ReadModel, at time: Int64
+  ) throws -> Mail? {
+    guard let user = model.catalog.directory.user(id),
+      let (name, profile) = try recipient(user, model)
+    else { return nil }
+    let messages = translations.messages(in: profile.language)
+    let text = MailParagraph.text(messages.text("mail.withheld.text", ["count": "\(count)"]))
+    var mail = compose(
+      to: profile, messages.text("mail.withheld.subject"),
+      [text] + freezeLink(user, messages, at: time), end: time + NotificationMails.life)
+    (mail.kind, mail.topic) = (.notification, .summary)
+    // A repeated summary may cover further records, so a mailbox must not drop it as a duplicate.
+    mail.digestName = "withheld-\(record)-\(time)"
+    (mail.to, mail.record, mail.user) = (name.text, record, id)
+    return mail
+  }
+
+  private func freezeLink(_ user: User, _ messages: Translations.Messages, at time: Int64)
+    -> [MailParagraph]
+  {
+    guard user.state == .active || user.state == .pending else { return [] }
+    return [
+      .text(messages.text("mail.lock")), .link(address(of: Link(.freeze, for: user, at: time))),
+    ]
   }
 
   /// Returns the notices of a recovery. The former address may be the thief's, so it gets no link and no other address.
@@ -80,10 +111,10 @@ extension MailComposer {
 
   func notification(
     _ record: AuditRecord, to name: LoginName, _ user: User, _ profile: Profile, _ subject: String,
-    _ body: [MailParagraph]
+    _ body: [MailParagraph], topic: Mail.Topic? = nil
   ) -> Mail {
     var mail = compose(to: profile, subject, body, end: record.stamp + NotificationMails.life)
-    mail.kind = .notification
+    (mail.kind, mail.topic) = (.notification, topic)
     (mail.to, mail.record, mail.user) = (name.text, record.number, user.id)
     return mail
   }
@@ -250,6 +281,12 @@ extension MailComposer {
     default: return events[note.action]
     }
   }
+
+  /// The events that an honest customer has in bulk, or that strangers can cause.
+  private static let routineEvents: Set = [
+    "mail.deposit", "mail.withdrawalSent", "mail.withdrawalFailed", "mail.withdrawalRejected",
+    "mail.correctionCredit", "mail.failedLogins",
+  ]
 
   private static let states = [
     "active": "mail.active", "locked": "mail.locked", "closed": "mail.closed",

@@ -14,18 +14,23 @@ import Synchronization
 /// The cluster's use of the quota, as far as this node knows it. Safe to share. Times are in microseconds.
 package final class MailQuota: Sendable {
   /// A cause of emails. Raw values appear in audit records.
-  package enum Share: String, CaseIterable, Sendable {
+  package enum Share: String, Sendable {
     case signUps
-    /// Password resets and changes of address.
+    /// Password resets.
     case links
     case failedLogins
     /// Emails about orders and delistings.
     case announcements
+    /// Requests for password resets, with or without an email. Unlike `links`, their count reveals no account.
+    case resetRequests
+
+    /// The shares that count emails.
+    package static let ofMails: [Share] = [.signUps, .links, .failedLogins, .announcements]
 
     var percent: Int {
       switch self {
       case .signUps: 40
-      case .links: 10
+      case .links, .resetRequests: 10
       case .failedLogins: 5
       case .announcements: 20
       }
@@ -62,7 +67,7 @@ package final class MailQuota: Sendable {
   /// The number of clock hours that 24 hours can touch.
   private static let window = 25
   /// More than the records of one window, which are at most 200 for each share.
-  private static let recordsMax = 1_000
+  private static let recordsMax = 1_200
 
   /// The number of emails that the provider accepts in 24 hours.
   package let perDay: Int

@@ -1,8 +1,8 @@
 // Outbox: the queue of unsent emails, their order and their retry schedule.
 //
-// Invariants: an email leaves the queue only when it is accepted or reported as lost, or when another node takes it
-// over. Each kind has its own capacity. A deferred email delays no other, and an unusable server delays a new email by
-// at most `pause`.
+// Invariants: an email leaves the queue only when it is accepted or reported as lost, or when another node or a
+// summary takes it over. Each kind has its own capacity. A deferred email delays no other, and an unusable server
+// delays a new email by at most `pause`.
 // Not here: sending (Node), choosing notifications (NotificationMails), the provider's quota (MailQuota).
 
 /// The result of an attempt to send an email.
@@ -23,7 +23,6 @@ package struct LostMail: Equatable, Sendable {
     case expired = "it expired in the queue"
     case outdated = "it expired before its first attempt"
     case queueFull = "the queue was full"
-    case customerLimit = "its customer has caused too many emails"
     case quota = "its share of mail-quota is used up"
     case leaderChange = "this node no longer leads"
   }
@@ -47,8 +46,10 @@ public struct Outbox: Sendable {
 
   /// The capacity for each kind of email, except notifications.
   public static let countMax = 2_000
-  /// The number of queued notifications at which further ones stay in the audit log.
+  /// The number of queued notifications, without deferred ones, at which further ones stay in the audit log.
   static let notificationsMax = 10_000
+  /// The number of deferred notifications that are kept for each customer and topic.
+  static let deferredMax = 10
   private static let minute: Int64 = 60_000_000
   /// The time between attempts while the server is unavailable.
   static let pause = minute / 6
@@ -66,6 +67,7 @@ public struct Outbox: Sendable {
   private var unavailableUntil: Int64 = 0
   private var notificationsInARow = 0
   private var lost: [LostMail] = []
+  private var withheld: [Mail] = []
 
   public init() {}
 
@@ -79,6 +81,10 @@ public struct Outbox: Sendable {
   package var linkCount: Int { count(of: .link) + count(of: .signUp) }
 
   package var deferredCount: Int { queues.reduce(0) { $0 + $1.count(where: \.isDeferred) } }
+
+  var hasRoomForNotifications: Bool {
+    self[.notification].count { !$0.isDeferred } < Self.notificationsMax
+  }
 
   /// Whether a digest awaits its first answer from the server. A deferred one must not hold up the others.
   package var hasUntriedDigests: Bool {
@@ -95,6 +101,7 @@ public struct Outbox: Sendable {
   public mutating func add(_ mail: Mail, at time: Int64) {
     if let record = mail.record { records[record, default: 0] += 1 }
     guard time < mail.end else { return finish(mail, .outdated) }
+    guard !mail.exceedsQuota else { return finish(mail, .quota) }
     guard mail.kind != .announcement else {
       announcements.append(mail)
       if mail.digestName != nil { waitingDigests += 1 }
@@ -142,6 +149,10 @@ public struct Outbox: Sendable {
       return finish(self[mail.kind].remove(at: index).mail, outcome == .rejected ? .rejected : nil)
     }
     var entry = self[mail.kind][index]
+    if outcome == .deferred, !entry.isDeferred, hasTooManyDeferred(like: mail) {
+      withheld.append(self[mail.kind].remove(at: index).mail)
+      return finish(mail, nil)
+    }
     let start = entry.firstFailure ?? time
     // The first hour covers greylisting, and the whole life of a reset link.
     entry.due = time + (time - start < 60 * Self.minute ? 1 : 5) * Self.minute
@@ -165,11 +176,22 @@ public struct Outbox: Sendable {
       finish(entry.mail, .leaderChange)
     }
     (self[.notification], self[.announcement]) = ([], [])
-    (announcements, waitingDigests, records) = ([], 0, [:])
+    (announcements, waitingDigests, records, withheld) = ([], 0, [:], [])
   }
 
   /// Returns the emails that were lost since the last call.
   package mutating func takeLost() -> [LostMail] { exchange(&lost, with: []) }
+
+  /// Returns the notifications beyond `deferredMax` since the last call. A summary must replace them.
+  mutating func takeWithheld() -> [Mail] { exchange(&withheld, with: []) }
+
+  private func hasTooManyDeferred(like mail: Mail) -> Bool {
+    guard let topic = mail.topic else { return false }
+    let count = self[.notification].count {
+      $0.isDeferred && $0.mail.user == mail.user && $0.mail.topic == topic
+    }
+    return count >= Self.deferredMax
+  }
 
   /// Returns the oldest entry that has not been attempted, or else the one that has been due for longest.
   private func first(of kind: Mail.Kind, at time: Int64) -> Entry? {
@@ -205,7 +227,7 @@ public struct Outbox: Sendable {
     return mail
   }
 
-  /// Accounts for an email that has left the queue. `loss` is `nil` if it was sent.
+  /// Accounts for an email that has left the queue. `loss` is `nil` if it was sent or withheld.
   private mutating func finish(_ mail: Mail, _ loss: LostMail.Cause?) {
     if let loss { lost.append(LostMail(mail: mail, cause: loss)) }
     guard let record = mail.record, let count = records[record] else { return }

@@ -21,7 +21,7 @@ final class MailMetrics: Sendable {
 
   var text: String {
     let queue = queue.withLock { $0 }
-    let shares = MailQuota.Share.allCases.map {
+    let shares = MailQuota.Share.ofMails.map {
       "castle_mail_quota_exhausted{share=\"\($0.rawValue)\"} \(queue.exhaustedShares.contains($0) ? 1 : 0)\n"
     }
     return """

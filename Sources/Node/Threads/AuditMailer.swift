@@ -29,13 +29,12 @@ struct AuditMailer {
   }
 
   /// Starts the next step, if one is due. `newest` is the number of the last audit record.
-  mutating func advance(_ outbox: Outbox, newest: UInt64, at time: Int64) {
+  mutating func advance(_ outbox: inout Outbox, newest: UInt64, at time: Int64) {
     if time >= nextScan {
       nextScan = time + KeyReminderScan.interval
       runner.runInternally(KeyReminderScan.step(shared), on: loop) {}
     }
-    while let note = composer.quota.takeNote() { record(note, at: time) }
-    guard !isRunning, let step = mails.step(outbox, newest: newest, at: time) else { return }
+    guard !isRunning, let step = mails.step(&outbox, newest: newest, at: time) else { return }
     isRunning = true
     let post: @Sendable (NotificationMails.Result) -> Action = {
       [inbox = runner.queues.mail, number] in
@@ -55,13 +54,13 @@ struct AuditMailer {
     runner.runInternally(action, on: loop) { _ = post(.failed) }
   }
 
-  /// Accepts the result of a step and queues its emails. Returns those that a limit has excluded.
+  /// Accepts the result of a step and queues its emails.
   mutating func receive(
     _ result: NotificationMails.Result, step: UInt64, into outbox: inout Outbox, at time: Int64
-  ) -> [LostMail] {
-    guard isRunning, step == number else { return [] }
+  ) {
+    guard isRunning, step == number else { return }
     (isRunning, number) = (false, number + 1)
-    return mails.receive(result, into: &outbox, at: time)
+    mails.receive(result, into: &outbox, at: time)
   }
 
   /// Forgets the progress after a loss of leadership.

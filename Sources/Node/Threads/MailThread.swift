@@ -60,7 +60,6 @@ final class MailThread: Sendable {
     while true {
       let pause = composer == nil ? nil : isBusy ? 0 : Self.second
       queues.mail.take(into: &batch, until: pause.map { SystemClock.monotonic() + $0 })
-      var lost: [LostMail] = []
       for event in batch {
         let time = shared.clusterTime
         switch event {
@@ -72,7 +71,7 @@ final class MailThread: Sendable {
           if outcome == .accepted, mail != .probe { outbox.wake(at: time) }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
         case .trail(let result, let step):
-          lost += mailers.audit?.receive(result, step: step, into: &outbox, at: time) ?? []
+          mailers.audit?.receive(result, step: step, into: &outbox, at: time)
         case .orders(let result, let step):
           for mail in mailers.orders?.receive(result, step: step, at: time) ?? [] {
             outbox.add(mail, at: time)
@@ -82,7 +81,10 @@ final class MailThread: Sendable {
       batch.removeAll(keepingCapacity: true)
       isBusy = sendNext(of: &outbox)
       follow(&mailers, &outbox)
-      report(lost + outbox.takeLost(), mailers.audit)
+      while let note = composer?.quota.takeNote() {
+        mailers.audit?.record(note, at: shared.clusterTime)
+      }
+      report(outbox.takeLost(), mailers.audit)
       publish(outbox, uncomposed: mailers.orders?.count ?? 0)
     }
   }
@@ -97,7 +99,7 @@ final class MailThread: Sendable {
     }
     let newest = shared.catalog.withLock { $0 }.directory.auditHead?.number ?? 0
     guard term != nil, newest > 0 else { return }
-    mailers.audit?.advance(outbox, newest: newest, at: shared.clusterTime)
+    mailers.audit?.advance(&outbox, newest: newest, at: shared.clusterTime)
     mailers.orders?.advance(outbox, at: shared.clusterTime)
   }
 
@@ -146,7 +148,7 @@ final class MailThread: Sendable {
 
   private func publish(_ outbox: Outbox, uncomposed: Int) {
     shared.mailsWaiting.store(outbox.count + uncomposed, ordering: .relaxed)
-    let exhausted = MailQuota.Share.allCases.filter {
+    let exhausted = MailQuota.Share.ofMails.filter {
       composer?.quota.level(of: $0, at: shared.clusterTime) == .exhausted
     }
     let queue = MailMetrics.Queue(
@@ -162,7 +164,7 @@ final class MailThread: Sendable {
       let failure = smtp.client.probe()
       return (failure == nil ? .accepted : .unavailable, MailReceipt(failure: failure))
     }
-    let name = mail.record.map { "record-\($0)" } ?? mail.digestName ?? Random.alphanumeric(24)
+    let name = mail.digestName ?? mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
     var mail = mail
     mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())

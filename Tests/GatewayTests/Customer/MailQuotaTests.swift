@@ -26,7 +26,7 @@ struct MailQuotaTests {
     throws
   {
     #expect(try drain([MailQuota()], .signUps, Venue()) == 16_000)
-    #expect(MailQuota.Share.allCases.map(\.percent).reduce(0, +) == 75)
+    #expect(MailQuota.Share.ofMails.map(\.percent).reduce(0, +) == 75)
   }
 
   @Test func `three nodes that restart share one limit in any 24 hours`()
@@ -60,11 +60,7 @@ struct MailQuotaTests {
       try customers.open(.open)
       return try (0..<60).map { number in
         let name = "n\(number)@example.com"
-        if isRegistered {
-          _ = try customers.invite(name)
-          let activate = SetUser(user: try customers.user(name).id, change: .state(.active))
-          _ = customers.venue.apply(.users(.setUser(activate)))
-        }
+        if isRegistered { _ = try customers.invite(name, state: .active) }
         let browser = TestBrowser()
         // The first forty requests come from one address.
         if number >= 40 { browser.address = "203.0.113.\(number)" }
@@ -72,7 +68,44 @@ struct MailQuotaTests {
         return customers.send("POST", path, #"{"name":"\#(name)"}"#, by: browser).status
       }
     }
-    let expected = [(202, 23), (429, 17), (202, 9), (429, 11)].flatMap(repeatElement)
+    let rest = path == "signup" ? [(202, 9), (429, 11)] : [(202, 20)]
+    let expected = ([(202, 23), (429, 17)] + rest).flatMap(repeatElement)
     #expect(answers == [expected, expected])
+  }
+
+  @Test func `only emails use up the share of resets, and a full share shows in no response`()
+    throws
+  {
+    let customers = try CustomerFixture(mails: true, quota: 100)
+    _ = try customers.customer("ada@example.com")
+    for (number, name) in ((0..<20).map { "n\($0)" } + ["ada", "ada"]).enumerated() {
+      if number == 21 { while customers.composer.quota.take(.links, at: customers.venue.time) {} }
+      let browser = TestBrowser()
+      browser.address = "203.0.113.\(number + 10)"
+      customers.advance(1)
+      let body = #"{"name":"\#(name)@example.com"}"#
+      #expect(customers.send("POST", "recover", body, by: browser).status == 202)
+    }
+    var outbox = Outbox()
+    for mail in customers.venue.mails { outbox.add(mail, at: customers.venue.time) }
+    let lost = outbox.takeLost().map(\.cause)
+    #expect(outbox.count == 1 && lost == [.quota])
+  }
+
+  @Test func `a change of address has its own limit, and a refusal has no effect`() throws {
+    let customers = try CustomerFixture(mails: true, quota: 100)
+    let (browser, venue) = (try customers.customer("ada@example.com"), customers.venue)
+    for share in MailQuota.Share.ofMails + [.resetRequests] {
+      _ = try drain([customers.composer.quota], share, venue)
+    }
+    let answers = (0..<4).map { number in
+      customers.advance(60)
+      let body = #"{"name":"n\#(number)@example.com","password":"\#(CustomerFixture.password)"}"#
+      return customers.send("POST", "email", body, by: browser).status
+    }
+    #expect(answers == [202, 202, 202, 429])
+    #expect(venue.mails.map(\.exceedsQuota) == [false, false, false])
+    let records = try venue.model.records(after: 0, limit: 1_000)
+    #expect(records.count { $0.note.action == "person.address" } == 3)
   }
 }

@@ -23,13 +23,13 @@ private final class Leader {
     var sent: [Mail] = []
     while true {
       let (time, newest) = (venue.time, try venue.model.mailed()?.newest ?? 0)
-      if let step = mails.step(outbox, newest: newest, at: time) {
+      if let step = mails.step(&outbox, newest: newest, at: time) {
         var result = NotificationMails.Result.written
         switch step {
         case .read(let read): result = try read(venue.model)
         case .write(let command): try venue.administer(.users(command))
         }
-        lost += mails.receive(result, into: &outbox, at: time).map(\.cause)
+        mails.receive(result, into: &outbox, at: time)
       } else if let mail = outbox.next(at: time, admit: { true }) {
         let result = server(mail)
         outbox.record(result, of: mail, at: time)
@@ -43,13 +43,16 @@ private final class Leader {
 }
 
 struct NotificationMailTests {
-  private let fixture: CustomerFixture
+  private var fixture: CustomerFixture
 
-  init() throws {
-    fixture = try CustomerFixture(mails: true)
-    for name in ["ada", "bob"] { _ = try fixture.invite("\(name)@example.com") }
+  init() throws { fixture = try Self.start(at: Behaviour.newest) }
+
+  private static func start(at version: UInt32) throws -> CustomerFixture {
+    let fixture = try CustomerFixture(mails: true, version: version)
+    for name in ["ada", "bob"] { _ = try fixture.customer("\(name)@example.com") }
     // The first leader skips the records from before email was enabled.
     try Leader(fixture).run()
+    return fixture
   }
 
   private func warn(_ name: String, _ action: String = "person.password", times: Int = 1) throws {
@@ -64,19 +67,21 @@ struct NotificationMailTests {
     #expect(try Leader(fixture).run { _ in result }.isEmpty)
     fixture.advance(4 * 86_400)
     let successor = Leader(fixture)
-    #expect(try successor.run().count == 60 && successor.lost.isEmpty)
+    let sent = try successor.run()
+    #expect(sent.count == (result == .deferred ? Outbox.deferredMax + 1 : 60))
+    #expect(successor.lost.isEmpty)
     #expect(try Leader(fixture).run().isEmpty)
   }
 
   @Test func `a deferred recipient neither blocks the others nor has their emails repeated`() throws
   {
     let server: (Mail) -> MailResult = { $0.to.hasPrefix("ada") ? .deferred : .accepted }
-    try warn("ada", times: 70)
+    try warn("ada", times: 10)
     try warn("bob", times: 90)
     #expect(try Leader(fixture).run(server).count == 90)
     #expect(try Leader(fixture).run(server).count < NotificationMails.progressInterval)
     let last = try Leader(fixture).run().filter { $0.to.hasPrefix("ada") }
-    #expect(last.count == 70 && Set(last.map(\.record)).count == 70)
+    #expect(last.count == 10 && Set(last.map(\.record)).count == 10)
     #expect(try Leader(fixture).run().isEmpty)
   }
 
@@ -92,19 +97,70 @@ struct NotificationMailTests {
     }
   }
 
-  @Test func `one customer's flood is limited, and hides no other warning`() throws {
+  @Test func `a summary follows the warnings beyond a customer's limit`() throws {
     let leader = Leader(fixture)
-    try leader.run()
-    try warn("ada", "key.create", times: 300)
-    try warn("ada", "payee.add")
-    try warn("bob", "key.create")
-    let sent = try leader.run()
-    #expect(sent.count == 100 + CustomerMailLimit.mailsPerAction + 2)
-    #expect(sent[105].subject.contains("address") && sent[106].to == "bob@example.com")
-    #expect(leader.lost == Array(repeating: .customerLimit, count: 195))
+    try warn("ada", "payee.add", times: 130)
+    try warn("bob", "payee.add")
+    #expect(try leader.run().count == 101)
+    for withheld in [30, 6] {
+      fixture.advance(3600)
+      fixture.venue.mails = try leader.run()
+      #expect(fixture.venue.mails.map { $0.text.contains("at least \(withheld).") } == [true])
+      #expect(try !fixture.mailed("ada@example.com", Link.Purpose.freeze.word).isEmpty)
+      try warn("ada", "payee.add", times: 10)
+      #expect(try leader.run().count == 4)
+    }
+    #expect(leader.lost.isEmpty)
+  }
+
+  @Test func `a new leader sends the summary, once`() throws {
+    try warn("ada", "payee.add", times: 130)
+    try warn("bob", times: 30)
+    try Leader(fixture).run()
+    #expect(try Leader(fixture).run().map(\.topic) == [.summary])
+    #expect(try Leader(fixture).run().isEmpty)
+  }
+
+  @Test func `deposits do not use up the allowance of warnings`() throws {
+    try warn("ada", "deposit.credited", times: 130)
+    try warn("ada", "payee.add", times: 100)
+    #expect(try Leader(fixture).run().count { $0.topic == .security } == 100)
+  }
+
+  @Test func `the emails of operators are not limited`() throws {
+    _ = try fixture.invite("risk@example.com", .none, state: .active, roles: .risk)
+    try warn("ada", times: 110)
+    try warn("ada", "deposit.hold", times: 110)
+    #expect(try Leader(fixture).run().count { $0.subject.contains("needs review") } == 110)
+  }
+
+  @Test func `a summary replaces a customer's deferred warnings beyond the first few`() throws {
+    let leader = Leader(fixture)
+    try warn("ada", times: 70)
+    try leader.run { _ in .deferred }
+    #expect(leader.outbox.count == Outbox.deferredMax)
     fixture.advance(3600)
-    try warn("ada", "key.create", times: 10)
-    #expect(try leader.run().count == 4)
+    let sent = try leader.run()
+    #expect(sent.count == 11 && sent.contains { $0.text.contains("at least 60.") })
+    #expect(try leader.lost.isEmpty && Leader(fixture).run().isEmpty)
+  }
+
+  @Test(arguments: [MailResult.deferred, .accepted])
+  mutating func `until the version is raised, the position passes no unreported record`(
+    result: MailResult
+  ) throws {
+    fixture = try Self.start(at: Behaviour.minimum)
+    let (venue, leader) = (fixture.venue, Leader(fixture))
+    if result == .accepted { try warn("ada", times: 100) }
+    try warn("ada")
+    let waiting = try #require(try venue.model.mailed()).newest
+    try warn("bob", times: 30)
+    try leader.run { $0.to.hasPrefix("ada") ? result : .accepted }
+    #expect(try #require(try venue.model.mailed()).upTo < waiting)
+    try venue.upgrade()
+    try warn("bob")
+    try leader.run()
+    #expect(try #require(try venue.model.mailed()).upTo > waiting)
   }
 
   @Test func `failed logins have a share of the quota`() throws {

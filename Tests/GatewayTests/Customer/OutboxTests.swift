@@ -120,6 +120,16 @@ struct OutboxTests {
     #expect(sender.box.count == Outbox.countMax + 2)
   }
 
+  @Test func `deferred notifications leave room for new ones`() {
+    sender.add("deferred", .notification)
+    for number in 1..<Outbox.notificationsMax { sender.add("\(number)", .notification) }
+    #expect(!sender.box.hasRoomForNotifications)
+    if let mail = sender.box.next(at: 0, admit: { true }) {
+      sender.box.record(.deferred, of: mail, at: 0)
+    }
+    #expect(sender.box.count == Outbox.notificationsMax && sender.box.hasRoomForNotifications)
+  }
+
   @Test func `announcements wait for the quota until they expire`() {
     sender.hasQuota = false
     sender.add("first", .announcement, life: minute)

@@ -52,8 +52,11 @@ final class CustomerFixture {
   var loginAttempts = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
-  init(mails: Bool = false, quota: Int = MailQuota.standard, openID: OpenIDClient? = nil) throws {
-    venue = try Venue()
+  init(
+    mails: Bool = false, quota: Int = MailQuota.standard, openID: OpenIDClient? = nil,
+    version: UInt32 = Behaviour.newest
+  ) throws {
+    venue = try Venue(version: version)
     var settings = GatewaySettings()
     settings.login = .loopback
     settings.relyingParty = RelyingParty(id: "localhost", name: "Castle")
@@ -109,14 +112,17 @@ final class CustomerFixture {
   }
 
   /// Invites a user as an operator would, and returns the link's token.
-  func invite(_ name: String, _ owner: AddUser.Owner = .newAccount) throws -> String {
+  func invite(
+    _ name: String, _ owner: AddUser.Owner = .newAccount, state: User.State = .invited,
+    roles: Roles = []
+  ) throws -> String {
     let name = try #require(LoginName(name))
     let (seal, key) = PersonalDataCipher.generate(vault)
     try venue.administer(
       .users(
         .addUser(
           AddUser(
-            owner: owner, state: .invited, roles: [], level: 0, name: vault.hash(of: name),
+            owner: owner, state: state, roles: roles, level: 0, name: vault.hash(of: name),
             secrets: UserSecrets(key: key), profile: seal.seal(Profile(login: name.text))))))
     return try token(.invitation, name.text)
   }

@@ -58,6 +58,7 @@ export const SENTENCES = {
   'mail.quota': 'Count|Counted emails against the daily quota',
   'mail.refused': 'Fail|Failed to deliver an email',
   'mail.settled': 'Finish|Finished postponed notifications',
+  'mail.withheld': 'Withhold|Withheld notifications, which a summary replaces',
   'network.halt': 'Close|Closed withdrawals on {network} automatically',
   'network.set': 'Configure|Configured {asset} on the network {network}',
   'notice.end': 'Remove|Removed the announcement',
