@@ -1,6 +1,6 @@
 // The budget of a node's unsent output, and the choice of the connections to close when it is exceeded.
 //
-// Invariant: a client that keeps reading is closed only above `ceiling`, and only after all those that have stopped.
+// Invariant: a client that keeps reading is closed only above `ceiling`, or to end a scarcity that lasts.
 // Not here: measuring a connection (OutputMeter), the limits of stream backlogs (Fanout).
 
 import Synchronization
@@ -29,6 +29,8 @@ final class OutputBudget: Sendable {
   static let bytesMax = 80 << 20
   /// Above this, large stream messages and replays wait.
   static let scarceBytes = 104 << 20
+  /// The microseconds of scarcity after which the fullest connections are closed, even if their clients read.
+  static let scarceTime: Int64 = 1_000_000
   /// Above this, any connection may be closed. The rest of 256 MiB is left for the allocator and for work in progress.
   static let ceiling = 128 << 20
   /// Above this in stream messages alone, the event loops have fallen behind the publisher, which then drops messages.
@@ -50,6 +52,7 @@ final class OutputBudget: Sendable {
     var bytes = 0
     var socketBytes = 0
     var nextSearch = (time: Int64.min, bytes: 0)
+    var scarceSince: Int64?
 
     mutating func set(_ holding: Holding?, of holder: any OutputHolder) {
       let id = ObjectIdentifier(holder)
@@ -105,6 +108,7 @@ final class OutputBudget: Sendable {
       state.set(holding, of: holder)
       let chosen = holding == nil ? [] : choose(&state, at: now)
       connections.store(state.bytes, ordering: .relaxed)
+      state.scarceSince = isScarce ? state.scarceSince ?? now : nil
       return chosen
     }
     for (holder, patience) in chosen { holder.close(ifStalledFor: patience) }
@@ -126,6 +130,13 @@ final class OutputBudget: Sendable {
     else { return [] }
     // A full connection that has not stalled is spared, but the smaller ones do not pay for it.
     take(state.fullest(excess) { $0.bytes + $0.socketBytes }, patience: Self.stallTime)
+    let scarce = room(below: Self.scarceBytes)
+    if state.bytes > scarce, let since = state.scarceSince, now - since >= Self.scarceTime {
+      let fullest = state.fullest(state.bytes - scarce / 4 * 3) {
+        $0.bytes > Self.readerShare ? $0.bytes : 0
+      }
+      take(fullest, patience: 0)
+    }
     for patience in [Self.stallTime, Self.stallTime / 4, 0] {
       let least = patience == 0 ? Self.readerShare : 0
       let fullest = state.fullest(state.bytes - most) {
