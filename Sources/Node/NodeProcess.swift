@@ -146,7 +146,9 @@ final class NodeProcess: Sendable {
     }
     for loop in loops { loop.closeIdle() }
     queues.core.post(.rejectWrites)
-    wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 && $0.fix.count == 0 } }
+    wait(until: end) { [self] in
+      loops.allSatisfy { $0.pendingRequests == 0 && $0.fix.count == 0 && $0.streams.count == 0 }
+    }
     ports.adminServer.stop()
     for loop in loops { loop.failPendingRequests() }
     shared.tracer?.queue.post(.stop)

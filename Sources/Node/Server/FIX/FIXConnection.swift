@@ -79,16 +79,25 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink, StreamSink, Meter
   func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    let bytes = Self.unwrapInboundIn(data)
+    if loop.fanout.catchUp(subscriber) { return receive(bytes) }
+    // An answer, an unsubscription or a Logout must not overtake earlier market data.
+    loop.fanout.hold(for: subscriber) { [self] in receive(bytes) }
+  }
+
+  private func receive(_ bytes: ByteBuffer) {
     update { session in
       session.isServing =
         shared.servesMarketData.load(ordering: .acquiring) && !loop.isDraining
         && !shared.contact.isLost
-      Self.unwrapInboundIn(data).withUnsafeReadableBytes { session.receive($0) }
+      bytes.withUnsafeReadableBytes { session.receive($0) }
     }
   }
 
+  private var isPaused: Bool { session.isPaused || !subscriber.held.isEmpty }
+
   func read(context: ChannelHandlerContext) {
-    if session.isPaused { isReadPending = true } else { context.read() }
+    if isPaused { isReadPending = true } else { context.read() }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -123,8 +132,13 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink, StreamSink, Meter
       guard !session.isAwaitingLogon else { return }
       // Without a leader, this node can neither trade nor learn of revocations.
       guard shared.contact.leaderlessTime >= 10_000_000 || shared.contact.isLost else { return }
-      session.end(reason: "This server lost contact with its cluster. Use another server.")
+      end(reason: "This server lost contact with its cluster. Use another server.")
     }
+  }
+
+  /// Logs the session out after its market data and its pending requests.
+  func end(reason: String) {
+    loop.fanout.afterPublished(to: subscriber) { [self] in update { $0.end(reason: reason) } }
   }
 
   func respond(_ number: UInt64, _ response: Response) {
@@ -154,7 +168,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink, StreamSink, Meter
       needsFlush = true
       loop.flushLater(self)
     }
-    guard isReadPending, !session.isPaused else { return }
+    guard isReadPending, !isPaused else { return }
     isReadPending = false
     context?.read()
   }

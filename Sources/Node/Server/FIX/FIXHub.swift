@@ -121,7 +121,7 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   func announceShutdown() { visitAll { $0.update { $0.announceShutdown() } } }
 
   /// Logs every session out after its pending requests.
-  func closeAll(reason: String) { visitAll { $0.update { $0.end(reason: reason) } } }
+  func closeAll(reason: String) { visitAll { $0.end(reason: reason) } }
 
   private func visitAll(_ visit: @escaping (FIXConnection) -> Void) {
     work.add(.sweeps, each: connections) {

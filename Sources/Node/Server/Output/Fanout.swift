@@ -3,7 +3,7 @@
 // A message is kept once. Subscribers take turns to copy a few kilobytes, and only while their sockets take them, so a
 // client that does not read costs neither time nor memory of its own.
 // Invariants: a subscriber gets the messages of all its topics in the order of publication. It never gets a gap in
-// market data, and never misses a revocation.
+// market data, and never misses a revocation. Unless it is far behind, no response overtakes an earlier message.
 // Not here: formats (the connections), limits on the number of subscriptions (StreamFeed, AccountSeats).
 
 import NIOCore
@@ -18,6 +18,12 @@ final class Fanout {
   /// A subscriber may fall behind by `ageMax` microseconds, and by `lagBytes` more.
   static let ageMax: Int64 = 5_000_000
   static let lagBytes = 1 << 20
+  /// The seconds of a client's own lag after which nothing is held for it. It can then unsubscribe before `ageMax`.
+  static let holdSecondsMax: Int64 = 3
+  /// The user data that an event loop may keep however much the others keep.
+  private static let userShare = userBytesMax / LoopState.loopsMax
+  /// A search for blocked subscribers takes O(subscriptions), so the next waits for this much in new messages.
+  private static let searchGrowth = 512 << 10
   /// The most messages of one step.
   static let stepMessages = 256
 
@@ -26,6 +32,8 @@ final class Fanout {
   private let budget: OutputBudget
   private var topics: [TopicKey: Topic] = [:]
   private var (marketBytes, userBytes) = (0, 0)
+  /// The sequence number of the last message, and the memory of those since the last search.
+  private var (latest, unsearchedBytes) = (0, 0)
   private var ready = CircularBuffer<Subscriber>()
   private var isServing = false
   /// The subscribers whose next message is too large while the budget is scarce.
@@ -64,6 +72,7 @@ final class Fanout {
     guard subscriber.sink != nil else { return }
     subscriber.sink = nil
     subscriber.pending = CircularBuffer()
+    subscriber.held.removeAll()
     for (key, cursor) in subscriber.cursors { detach(cursor, key) }
   }
 
@@ -96,6 +105,9 @@ final class Fanout {
 
   /// Adds a message for its subscribers. O(subscribers) only if some of them have had all earlier ones.
   func add(_ message: Broadcast) {
+    latest = message.sequence
+    unsearchedBytes += message.footprint
+    if unsearchedBytes >= Self.searchGrowth { keepBudget() }
     guard let topic = topics[message.topic] else { return }
     let position = topic.end
     topic.append(message)
@@ -113,7 +125,7 @@ final class Fanout {
 
   /// Gives a subscriber a turn if it has messages. Must be called when its connection is no longer blocked.
   func wake(_ subscriber: Subscriber) {
-    guard !subscriber.isQueued, !subscriber.pending.isEmpty else { return }
+    guard !subscriber.isQueued, subscriber.isWaiting else { return }
     subscriber.isQueued = true
     ready.append(subscriber)
     guard !isServing else { return }
@@ -131,15 +143,21 @@ final class Fanout {
     sink.flushIfNeeded()
     guard mayContinue else { return postpone(subscriber) }
     subscriber.isQueued = false
-    if !sink.meter.isBlocked { wake(subscriber) }
+    if !sink.meter.isBlocked || subscriber.isActionDue { wake(subscriber) }
   }
 
   /// Writes a subscriber's next few messages without flushing. Returns `false` if the next must wait for the budget.
-  @discardableResult func fill(_ subscriber: Subscriber) -> Bool {
-    guard let sink = subscriber.sink, !sink.meter.isBlocked else { return true }
+  @discardableResult private func fill(_ subscriber: Subscriber) -> Bool {
+    guard let sink = subscriber.sink else { return true }
     for _ in 0..<Self.stepMessages {
-      guard sink.unflushedBytes < OutputMeter.stepBytes, let cursor = subscriber.pending.first
-      else { break }
+      guard sink.unflushedBytes < OutputMeter.stepBytes else { break }
+      if subscriber.isActionDue {
+        let action = subscriber.held.removeFirst()
+        action.run()
+        // A large response flushes itself.
+        if action.bytes < OutputMeter.stepBytes { continue } else { break }
+      }
+      guard !sink.meter.isBlocked, let cursor = subscriber.pending.first else { break }
       let message = cursor.next
       if message.length > OutputMeter.stepBytes, budget.isScarce { return false }
       // The sink may change its subscriptions, so the cursor moves first.
@@ -162,13 +180,43 @@ final class Fanout {
     }
   }
 
+  // MARK: Order
+
+  /// Writes one step of a subscriber's messages. Returns `false` if a response must be held for more of them.
+  func catchUp(_ subscriber: Subscriber) -> Bool {
+    guard subscriber.isWaiting else { return true }
+    guard subscriber.held.isEmpty else { return false }
+    fill(subscriber)
+    return subscriber.pending.isEmpty || subscriber.isFarBehind
+  }
+
+  /// Runs an action between the messages added so far and later ones, unless the subscriber is stopped first.
+  func hold(for subscriber: Subscriber, bytes: Int = 0, _ action: @escaping () -> Void) {
+    subscriber.held.append((latest, bytes, action))
+    wake(subscriber)
+  }
+
+  /// Like `hold`, but at once if nothing waits.
+  func afterMessages(of subscriber: Subscriber, _ action: @escaping () -> Void) {
+    if catchUp(subscriber) { action() } else { hold(for: subscriber, action) }
+  }
+
+  /// Like `afterMessages`, and also after those that have reached the event loop but have not been added.
+  func afterPublished(to subscriber: Subscriber, _ action: @escaping () -> Void) {
+    work.add(.published, each: [subscriber]) { [self] in afterMessages(of: $0, action) }
+  }
+
   // MARK: Limits
 
   /// Frees the messages that all subscribers have. Called once a second.
-  func sweep() { work.add(.sweeps, each: topics.values) { [self] in trim($0) } }
+  func sweep() {
+    work.add(.sweeps, each: topics.values) { [self] in trim($0) }
+    work.add(.sweeps, each: [self]) { $0.keepBudget() }
+  }
 
   /// Ends the wait for a subscriber that is too far behind through its own fault. Called once a second.
   func checkLag(of subscriber: Subscriber, at now: Int64) {
+    defer { if subscriber.isActionDue { wake(subscriber) } }
     guard let sink = subscriber.sink, let oldest = subscriber.pending.first?.next.time else {
       subscriber.blockedSeconds = 0
       return
@@ -192,10 +240,29 @@ final class Fanout {
       return
     }
     if topic.footprint > Self.accountBytesMax { shrink([topic], Self.accountBytesMax) }
-    // Each event loop may keep other accounts, so the limit of one does not bound their sum.
-    let most =
-      Self.userBytesMax / (budget.messageBytes > OutputBudget.bytesMax ? LoopState.loopsMax : 1)
-    if userBytes > most { shrink(all(isRecoverable: true), most) }
+    if userBytes > Self.userBytesMax { shrink(all(isRecoverable: true), Self.userBytesMax) }
+  }
+
+  /// Gives up the oldest messages of blocked subscribers while the messages of all event loops exceed the budget.
+  /// Each loop may keep other topics, so its own limits do not bound their sum.
+  private func keepBudget() {
+    unsearchedBytes = 0
+    guard budget.messageBytes > OutputBudget.bytesMax else { return }
+    let kept = topics.values.filter { $0.oldest != nil }
+    for topic in kept { trim(topic) }
+    let excess = Int64(budget.messageBytes - OutputBudget.bytesMax)
+    guard excess > 0 else { return }
+    // The allowed age falls to 0 well before the publisher drops messages. All loops thus agree on which are oldest.
+    let span = Int64(OutputBudget.messageBytesMax - OutputBudget.bytesMax) / 2
+    let time = SystemClock.monotonic() - Self.ageMax * max(0, span - excess) / span
+    let late = kept.flatMap(\.cursors.values).filter {
+      $0.isBehind && $0.subscriber.sink?.meter.isBlocked == true && $0.next.time <= time
+        && (!$0.next.isRecoverable || userBytes > Self.userShare)
+    }
+    guard let oldest = late.map(\.next.sequence).min() else { return }
+    let last = oldest + (latest - oldest) / 8
+    for cursor in late where cursor.isBehind && cursor.next.sequence <= last { overrun(cursor) }
+    for topic in kept { trim(topic) }
   }
 
   private func all(isRecoverable: Bool) -> [Topic] {

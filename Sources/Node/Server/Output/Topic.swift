@@ -31,7 +31,20 @@ final class Subscriber {
   /// The seconds of its present lag in which the client, and not this node, was too slow.
   var blockedSeconds: Int64 = 0
 
-  var hasMessages: Bool { !pending.isEmpty }
+  /// Responses and other actions that follow the messages up to a sequence number, oldest first.
+  var held = CircularBuffer<(sequence: Int, bytes: Int, run: () -> Void)>(initialCapacity: 0)
+
+  /// Whether anything waits to be sent.
+  var isWaiting: Bool { !pending.isEmpty || !held.isEmpty }
+
+  /// Whether the client is so slow that its responses overtake its messages.
+  var isFarBehind: Bool { blockedSeconds >= Fanout.holdSecondsMax }
+
+  /// Whether the first held action is next.
+  var isActionDue: Bool {
+    guard let sequence = held.first?.sequence else { return false }
+    return isFarBehind || pending.first?.next.sequence ?? .max > sequence
+  }
 
   /// Adds a cursor to `pending`.
   func insert(_ cursor: Cursor) {

@@ -131,7 +131,9 @@ final class StreamHub {
 
   /// Notifies every client of the shutdown. `time` is in microseconds since 1970.
   func announceShutdown(at time: Int64) {
-    visitAll { $0.send($0.session.shutdownNotice(at: time)) }
+    visitAll { connection in
+      connection.afterMessages { connection.send(connection.session.shutdownNotice(at: time)) }
+    }
   }
 
   /// Closes every connection after its pending requests complete.

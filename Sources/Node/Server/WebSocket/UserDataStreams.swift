@@ -44,6 +44,8 @@ final class UserDataStreams {
   /// The subscriptions that wait for their turn to request a page.
   private var behind = CircularBuffer<Int>()
   private var pendingPages = 0
+  /// Whether the end of some permits waits for earlier events.
+  private var isRevoking = false
   /// The next subscription id. Ids are never reused.
   private(set) var next = 0
 
@@ -149,6 +151,19 @@ final class UserDataStreams {
     revoke(some, on: connection) { !$0.isValid(catalog, at: time) }
   }
 
+  /// Revokes the permits that have ended by now, after the events that precede their end.
+  private func revokeEndedInOrder(on connection: WebSocketConnection) {
+    let (catalog, time) = (shared.catalog.withLock { $0 }, shared.clusterTime)
+    let ended = listeners.values.flatMap(\.subscription.permits).filter {
+      !$0.isValid(catalog, at: time)
+    }
+    guard !ended.isEmpty, !exchange(&isRevoking, with: true) else { return }
+    connection.loop.fanout.afterPublished(to: connection.subscriber) { [self] in
+      isRevoking = false
+      revoke(on: connection, ended.contains)
+    }
+  }
+
   /// Sends a live event, unless a replay page covers it.
   func deliver(_ message: StreamMessage, on connection: WebSocketConnection) {
     guard let event = message.number, let number = streams[message.key],
@@ -171,7 +186,7 @@ final class UserDataStreams {
     guard shared.contact.leaderlessTime < Self.leaderlessTimeout else {
       return connection.closeForLostLeader()
     }
-    revokeEnded(numbers, on: connection)
+    revokeEndedInOrder(on: connection)
     for number in numbers { requestPage(number, on: connection) }
     requestPages(on: connection)
   }

@@ -36,7 +36,9 @@ final class WebSocketAPISocket: WebSocketSession {
     // Read the sender first, so that a request under a revoked logon fails with -2015 instead of a
     // missing key error.
     let sender = session.sender
-    if sender.apiKey != nil { checkLogon(on: connection) }
+    if sender.apiKey != nil, let notify = endRevokedLogon(on: connection) {
+      connection.afterMessages(notify)
+    }
     let number = session.begin(request)
     if connection.loop.requests.isOn { records[number] = accessRecord(request) }
     var slot = ResponseSlot(
@@ -48,10 +50,16 @@ final class WebSocketAPISocket: WebSocketSession {
   }
 
   /// Ends the logon if its key is no longer valid. As at Binance, the client learns of it with its next request.
-  private func checkLogon(on connection: WebSocketConnection) {
-    guard let apiKey = session.sender.apiKey, client.key(of: .key(apiKey)) == nil else { return }
-    users.revoke(on: connection) { $0.origin == .logon }
-    connection.send(session.revokeLogon())
+  /// Returns the action that ends its subscriptions and tells the client.
+  private func endRevokedLogon(on connection: WebSocketConnection) -> (() -> Void)? {
+    guard let apiKey = session.sender.apiKey, client.key(of: .key(apiKey)) == nil else {
+      return nil
+    }
+    let notice = session.revokeLogon()
+    return { [users] in
+      users.revoke(on: connection) { $0.origin == .logon }
+      connection.send(notice)
+    }
   }
 
   /// Creates an access log record with the request's method and the connection's path.
@@ -71,7 +79,7 @@ final class WebSocketAPISocket: WebSocketSession {
       return users.receivePage(response, number, on: connection)
     }
     // This node may have applied the revocation only while the request waited for the log.
-    if response.status == 401 { checkLogon(on: connection) }
+    if response.status == 401 { endRevokedLogon(on: connection)?() }
     guard session.hasOwnRequests else { return send(response, number, on: connection) }
     var response = response
     if response.status == 200, let request = session.userData(number) {

@@ -143,6 +143,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
     state = .closing
     presence.end()
     loop.streams.remove(self)
+    meter.retainedBytes = 0
     for account in accounts { releaseSeat(account) }
     seatHolder = nil
   }
@@ -181,7 +182,9 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
   /// Whether reading is paused.
   private var isPaused: Bool {
     switch state {
-    case .open: session.isFull || context?.channel.isWritable == false
+    case .open:
+      session.isFull || context?.channel.isWritable == false
+        || meter.retainedBytes >= WebSocketLimits.bufferedBytes
     case .leaving: true
     case .closing: false
     }
@@ -245,13 +248,25 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
   /// Passes a response to the session.
   func respond(_ number: UInt64, _ response: Response) {
     guard !isClosing else { return }
-    // The events that the response may reflect go first, unless the client is far behind.
-    if subscriber.hasMessages { loop.fanout.fill(subscriber) }
+    // A page cannot wait: its subscription would not notice the live events that are given up meanwhile.
+    guard number < UserDataStreams.firstPage, !loop.fanout.catchUp(subscriber) else {
+      return pass(number, response)
+    }
+    // The events that the response may reflect go first.
+    let bytes = response.content.expectedBytes
+    meter.retainedBytes += bytes
+    loop.fanout.hold(for: subscriber, bytes: bytes) { [self] in
+      meter.retainedBytes -= bytes
+      pass(number, response)
+    }
+  }
+
+  private func pass(_ number: UInt64, _ response: Response) {
     session.respond(number, response, on: self)
     // A buffer that grows to many responses takes much more memory than the budget counts.
     if outgoing.readableBytes >= HTTPLimits.unflushedBytes { flushIfNeeded() }
     if case .leaving(let reason) = state, !session.isBusy {
-      return close(CloseCode.goingAway, reason)
+      return closeAfterMessages(CloseCode.goingAway, reason)
     }
     if isStalled { processMessages() }
   }
@@ -340,6 +355,11 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
 
   func unsubscribe(_ key: StreamKey) { loop.streams.unsubscribe(self, key) }
 
+  /// Runs an action once the client has been sent its earlier messages.
+  func afterMessages(_ action: @escaping () -> Void) {
+    loop.fanout.afterMessages(of: subscriber, action)
+  }
+
   func take(_ message: Broadcast) {
     switch message.content {
     case .stream(let message):
@@ -406,14 +426,18 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
 
   /// Closes the connection because the node has no leader, and therefore receives no changes.
   func closeForLostLeader() {
-    close(CloseCode.tryAgainLater, "This server lost contact with its cluster")
+    closeAfterMessages(CloseCode.tryAgainLater, "This server lost contact with its cluster")
   }
 
   /// Stops accepting requests and closes the connection once the pending ones complete.
   func closeWhenIdle(reason: String) {
     guard isOpen else { return }
-    guard session.isBusy else { return close(CloseCode.goingAway, reason) }
     state = .leaving(reason: reason)
+    if !session.isBusy { closeAfterMessages(CloseCode.goingAway, reason) }
+  }
+
+  private func closeAfterMessages(_ code: UInt16, _ reason: String) {
+    loop.fanout.afterPublished(to: subscriber) { [self] in close(code, reason) }
   }
 
   /// Sends a close frame, and closes TCP when the client responds.

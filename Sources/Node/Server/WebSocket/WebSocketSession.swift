@@ -62,7 +62,10 @@ final class MarketStreams: WebSocketSession {
   }
 
   func receive(_ text: [UInt8], on connection: WebSocketConnection) {
-    execute(session.receive(text, time: SystemClock.monotonic()), connection)
+    let outputs = session.receive(text, time: SystemClock.monotonic())
+    // A client that exceeds the message rate must not queue more.
+    if case .close? = outputs.last { return execute(outputs, connection) }
+    connection.afterMessages { [self] in execute(outputs, connection) }
   }
 
   func receivedControlFrame(on connection: WebSocketConnection) {
