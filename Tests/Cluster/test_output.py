@@ -5,18 +5,20 @@ import contextlib
 import json
 import pathlib
 import re
+import signal
 import socket
 import ssl
 import subprocess
+import time
 
 import pytest
 
 import crowd
 from background import MemoryWatch
-from castle import Cluster, Customer, exchange, until
+from castle import Cluster, Customer, Worker, exchange, until
 from costly_streams import REPORTS, Hoarder, narrow_link, subscribe
 from fix import FIXCluster, Key, Session
-from raw_socket import RawSocket, frame
+from raw_socket import RawSocket, frame, signed
 
 SEATS = 100
 
@@ -120,6 +122,14 @@ def test_a_subscriber_gets_a_whole_burst_beside_many_that_do_not_read():
         until(30, "hoarders remain", lambda: cluster.metrics(0)["castle_streams_cut_slow_total"] == 500)
 
 
+def list_many_markets(cluster):
+    for base in (f"M{number}" for number in range(300)):
+        cluster.admin("POST", "/admin/v1/assets", {"name": base})
+        market = {"base": base, "quote": "USDT", "tickSize": "1", "stepSize": "1"}
+        cluster.admin("POST", "/admin/v1/symbols", market)
+    cluster.wait_shown()
+
+
 def use_tls(cluster, folder):
     certificate, key = folder / "node.pem", folder / "node.key"
     subprocess.run([
@@ -163,11 +173,7 @@ def test_unread_responses_keep_the_budget_and_the_fullest_connections_go_first(i
             received += chunk
 
     with cluster, contextlib.ExitStack() as stack:
-        for base in (f"M{number}" for number in range(300)):
-            cluster.admin("POST", "/admin/v1/assets", {"name": base})
-            market = {"base": base, "quote": "USDT", "tickSize": "1", "stepSize": "1"}
-            cluster.admin("POST", "/admin/v1/symbols", market)
-        cluster.wait_shown()
+        list_many_markets(cluster)
         memory = MemoryWatch(cluster)
         for _ in range(40):
             hoard()
@@ -184,6 +190,100 @@ def test_unread_responses_keep_the_budget_and_the_fullest_connections_go_first(i
             until(30, "the budget is exceeded", is_within_budget)
         assert 0 < cluster.metrics(0)["castle_output_cut_total"] - cut < 8
         read_response(modest)
+
+
+class SlowReader(Worker):
+    """Reads about 200 KiB a second from each of its sockets, so that none has stalled."""
+
+    def __init__(self):
+        super().__init__()
+        self.links = []
+
+    def one(self):
+        for link in self.links:
+            with contextlib.suppress(OSError):
+                link.recv(4096, socket.MSG_DONTWAIT)
+        time.sleep(0.02)
+
+
+def test_clients_that_read_slowly_cannot_hold_up_a_replay():
+    with Cluster(nodes=1, extra=crowd.FLAGS) as cluster, contextlib.ExitStack() as stack:
+        trader, port = crowd.list_markets(cluster, ["ICE"]), cluster.client_ports[0]
+        list_many_markets(cluster)
+        live, resumed = (stack.enter_context(RawSocket(port)) for _ in range(2))
+        subscribe(live, trader)
+        crowd.place_all(cluster, [(trader, "ICE", crowd.limit("BUY", 10))] * 2)
+        first, second = (live.answer()["event"]["sequence"] for _ in range(2))
+        reader = stack.enter_context(SlowReader())
+
+        def hoard():
+            """Adds about 10 MiB, and returns whether the output is now between scarcity and the ceiling."""
+            reads, link = cluster.metrics(0)["castle_reads_total"], stack.enter_context(narrow_link(port))
+            link.sendall(b"GET /api/v3/exchangeInfo HTTP/1.1\r\nHost: castle\r\n\r\n" * 25)
+            link.setblocking(False)
+            reader.links.append(link)
+            until(30, "the requests wait", lambda: cluster.metrics(0)["castle_reads_total"] > reads)
+            cluster.public("/api/v3/depth?symbol=M0USDT")
+            return cluster.metrics(0)["castle_output_bytes"] > 114 << 20
+
+        def cut():
+            return cluster.metrics(0)["castle_output_cut_total"]
+
+        until(60, "output is not scarce", lambda: hoard() or cut())
+        resumed.ask("userDataStream.subscribe.signature", **signed(trader, recvWindow=60_000, after=first))
+        assert resumed.answer()["status"] == 200
+        assert resumed.answer()["event"]["sequence"] == second
+        assert 0 < cut() < len(reader.links)
+
+
+def bid_slices(cluster, count):
+    """Lists a market in which a sale of `count` / 100 makes `count` trades, and returns the bidder."""
+    trader = crowd.list_markets(cluster, ["ICE"])
+    crowd.place_all(cluster, [(trader, "ICE", crowd.limit("BUY", 1000, icebergQty="0.01"))] * (count // 100))
+    cluster.wait_shown()
+    return trader
+
+
+@pytest.mark.parametrize("ending", ["response", "unsubscribe", "revocation", "shutdown"])
+def test_nothing_overtakes_or_discards_earlier_user_data(ending):
+    with Cluster(nodes=1, extra=crowd.FLAGS) as cluster:
+        trader, port = bid_slices(cluster, 500), cluster.client_ports[0]
+        key = listen_key(trader)
+        path = f"/ws/{key}" if ending == "revocation" else "/ws-api/v3"
+        with RawSocket(port, path, link=narrow_link(port)) as link:
+            link.market("LIST_SUBSCRIPTIONS") if ending == "revocation" else subscribe(link, trader)
+            trader.order("ICEUSDT", "SELL", "MARKET", quantity="5", newOrderRespType="ACK")
+            # This query follows the order's events.
+            trader.balances()
+            if ending == "response":
+                link.ask("account.status", **signed(trader, recvWindow=60_000))
+            elif ending == "unsubscribe":
+                link.ask("userDataStream.unsubscribe")
+            elif ending == "revocation":
+                headers = {"X-MBX-APIKEY": trader.key}
+                exchange(port, "DELETE", f"/api/v3/userDataStream?listenKey={key}", headers=headers)
+                # The node looks for ended permits once a second.
+                time.sleep(1.1)
+            else:
+                cluster.processes[0].send_signal(signal.SIGTERM)
+            kinds = (message.get("event", message).get("e") for message in iter(link.answer, None))
+            assert [next(kinds) for _ in range(1002)] == ["executionReport"] * 1001 + ["outboundAccountPosition"]
+            if ending == "shutdown":
+                assert link.end() == 1001
+
+
+@pytest.mark.parametrize("request_", [("V", "262=trades|263=2"), ("5", "")])
+def test_a_fix_request_does_not_discard_earlier_market_data(request_):
+    with FIXCluster(nodes=1, extra=crowd.FLAGS) as cluster:
+        trader = bid_slices(cluster, 2000)
+        with Session(Key(cluster, trader.name), market=True, receive_buffer=4096).log_on() as session:
+            session.send("V", "262=trades|263=1|146=1|55=ICEUSDT|267=1|269=2")
+            session.settle()
+            trader.order("ICEUSDT", "SELL", "MARKET", quantity="20", newOrderRespType="ACK")
+            until(30, "the trades are not published", lambda: crowd.trade_count(cluster, "ICE") == 2001)
+            session.send(*request_)
+            messages = session.rest() if request_[0] == "5" else session.settle()
+            assert sum(message[35] == "X" for message in messages) == 2000
 
 
 def test_a_slow_client_that_ends_its_side_gets_its_whole_response():

@@ -1,14 +1,17 @@
 // OutputTests: the budget of unsent output, the turns of an event loop, and the sending of shared messages.
 
 import BinanceAPI
+import Glibc
 import Market
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOEmbedded
+import Replica
 import Schema
 import Synchronization
 import Testing
 
+@testable import Gateway
 @testable import exnode
 
 private let second: Int64 = 1_000_000
@@ -43,10 +46,20 @@ private let second: Int64 = 1_000_000
       chosen([(30, true), (45, true), (20, true)], inSocket: inSocket) == [false, true, false])
   }
 
-  @Test func `a client that reads outlasts every stalled one, and is closed only at the ceiling`() {
+  @Test func `a client that reads outlasts every stalled one, and is closed at the ceiling`() {
     #expect(chosen([(1, true), (2, true), (128, false)]) == [true, true, false])
     #expect(chosen([(1, true), (2, true), (100, false)]) == [false, false, false])
     #expect(chosen([(40, false), (70, false), (30, false)]) == [false, true, false])
+  }
+
+  @Test func `scarcity that lasts a second closes the fullest readers, until it has clearly ended`()
+  {
+    #expect(chosen([(20, false), (25, false), (30, false), (35, false)]).allSatisfy { !$0 })
+    let budget = OutputBudget()
+    let sizes = [15, 16, 17, 18, 19, 20, 1]
+    #expect(
+      chosen(sizes.map { ($0, false) }, budget: budget) == sizes.map { $0 >= 19 })
+    #expect(!budget.isScarce)
   }
 
   @Test func `any number of readers may each hold one turn of a stream`() {
@@ -87,7 +100,35 @@ private struct SteppedLoop {
   }
 }
 
-@Suite struct FanoutTests {
+@Suite struct DeliveryTests {
+  private final class Sink: ResponseSink {
+    func respond(_ number: UInt64, _ response: Response) {}
+    func flushIfNeeded() {}
+  }
+
+  @Test(arguments: 62...64)
+  func `a write keeps its stages wherever a step ends`(position: Int) throws {
+    let loop = SteppedLoop()
+    loop.state.requests.configure(nil, slowMilliseconds: 1)
+    let slot = ResponseSlot(connection: Sink(), number: 0)
+    let ticket = try #require(
+      loop.state.issue(.write(slot, WriteRenderer { _ in Response(body: []) })))
+    usleep(2000)
+    let stages = OrderStages(
+      request: RequestID(1, 2, 3, 4), received: 1, logged: 2, synced: 3, committed: 4, applied: 5)
+    let (other, records) = (Delivery.readFailed(.max), loop.state.requests.queue.count)
+    loop.state.deliver(Array(repeating: other, count: 10))
+    loop.state.deliver(
+      Array(repeating: other, count: position) + [
+        .stages(ticket, stages), .completion(Completion(ticket: ticket, outcome: .unknown)),
+      ])
+    loop.finish()
+    #expect(loop.state.requests.queue.count == records + 1)
+  }
+}
+
+/// Serialised, because all messages share one sequence.
+@Suite(.serialized) struct FanoutTests {
   private final class FullSocket: ChannelOutboundHandler {
     typealias OutboundIn = ByteBuffer
 
@@ -209,6 +250,59 @@ private struct SteppedLoop {
     loop.finish()
     #expect(stalled.missed == [sent[0]] && stalled.closings.isEmpty)
     #expect(loop.state.budget.messageBytes <= Fanout.accountBytesMax)
+  }
+
+  @Test func `a held action runs between the earlier messages and the later ones`() {
+    let client = Client(loop, [.stream(account)])
+    var sent = publish(Array(repeating: account, count: 100), bytes: 10_000)
+    loop.events.run()
+    loop.state.fanout.afterPublished(to: client.subscriber) { client.taken.append(0) }
+    sent += [0] + publish([account, account])
+    loop.finish()
+    #expect(client.taken == sent)
+  }
+
+  @Test func `nothing is held for a client that has been too slow for three seconds`() {
+    let stalled = Client(loop, [.stream(trades)], isReading: false)
+    publish([trades])
+    loop.finish()
+    var isDone = false
+    loop.state.fanout.afterMessages(of: stalled.subscriber) { isDone = true }
+    let released = (1...10).first { (seconds: Int64) in
+      loop.state.fanout.checkLag(of: stalled.subscriber, at: seconds * second)
+      loop.finish()
+      return isDone
+    }
+    #expect(released == 3 && stalled.taken.isEmpty)
+  }
+
+  @Test(arguments: [false, true])
+  func `above the budget of all loops, the oldest blocked subscriber is closed`(isSweep: Bool) {
+    let older = Client(loop, [.stream(trades)], isReading: false)
+    let newer = Client(loop, [.stream(depth)], isReading: false)
+    let reader = Client(loop, [.stream(trades)])
+    let sent = publish(Array(repeating: trades, count: 10), bytes: 1 << 20)
+    publish([depth], bytes: 1 << 20)
+    loop.finish()
+    loop.state.budget.changeMessages(by: OutputBudget.bytesMax - (5 << 20))
+    if isSweep { loop.state.fanout.sweep() } else { publish([depth], bytes: 1 << 20) }
+    loop.finish()
+    #expect(older.closings == [true] && newer.closings.isEmpty)
+    #expect(reader.taken == sent && reader.closings.isEmpty)
+    #expect(loop.state.budget.messageBytes <= OutputBudget.bytesMax)
+  }
+
+  @Test func `above the budget of all loops, only blocked subscribers miss user data`() {
+    let reader = Client(loop, [.stream(account)])
+    let stalled = Client(loop, [.stream(account)], isReading: false)
+    loop.state.budget.changeMessages(by: OutputBudget.bytesMax + 1)
+    let burst = (0..<100).map { _ in
+      Broadcast(content(account, bytes: 10_000), at: 0, loop.state.budget)
+    }
+    for message in burst { loop.state.fanout.add(message) }
+    loop.finish()
+    #expect(reader.taken == burst.map(\.sequence) && reader.missed.isEmpty)
+    #expect(stalled.missed.first == burst[0].sequence)
   }
 
   @Test func `messages that the publisher drops never leave a silent gap`() {
