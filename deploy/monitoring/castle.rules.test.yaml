@@ -328,6 +328,27 @@ tests:
           - exp_labels: {severity: ticket, job: "castle"}
             exp_annotations: {summary: "Emails waiting to be sent: 3."}
 
+  - name: CastleMailsWait with deferrals
+    interval: 1m
+    input_series:
+      # One deferred recipient, then an outage at 120m, then a server that defers everything at 180m.
+      - {series: 'castle_mail_waiting{job="castle", instance="n1"}', values: "1x119 4x29 1x29 6x30"}
+      - {series: 'castle_mail_deferred{job="castle", instance="n1"}', values: "1x179 6x30"}
+      - {series: 'castle_mails_sent_total{job="castle", instance="n1"}', values: "0x149 3x60"}
+    alert_rule_test:
+      - {eval_time: 110m, alertname: CastleMailsWait}
+      - eval_time: 140m
+        alertname: CastleMailsWait
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "Emails waiting to be sent: 3."}
+      - {eval_time: 170m, alertname: CastleMailsWait}
+      - eval_time: 200m
+        alertname: CastleMailsWait
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "Emails waiting to be sent: 6."}
+
   - name: CastleMailsLost
     interval: 1m
     input_series:

@@ -121,7 +121,13 @@ groups:
           summary: "{{ $labels.symbol }} is open, but has had no bids or no offers for five minutes."
 
       - alert: CastleMailsWait
-        expr: max by (job) (castle_mail_waiting) > 0
+        # Single deferred recipients do not count. The second term finds a server that defers every email.
+        expr: >-
+          max by (job) (
+            castle_mail_waiting - castle_mail_deferred > 0
+            or castle_mail_waiting unless castle_mail_deferred
+            or castle_mail_deferred and delta(castle_mail_deferred[1h]) > 0 and increase(castle_mails_sent_total[15m]) == 0
+          ) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
