@@ -122,11 +122,38 @@ groups:
           summary: "{{ $labels.symbol }} is open, but has had no bids or no offers for five minutes."
 
       - alert: CastleMailsWait
-        expr: max by (job) (castle_mail_waiting) > 0
+        # Single deferred recipients do not count. The second term finds a server that defers every email.
+        expr: >-
+          max by (job) (
+            castle_mail_waiting - castle_mail_deferred > 0
+            or castle_mail_waiting unless castle_mail_deferred
+            or castle_mail_deferred and delta(castle_mail_deferred[1h]) > 0 and increase(castle_mails_sent_total[15m]) == 0
+          ) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "Emails waiting to be sent: {{ $value }}."
+
+      - alert: CastleMailsLost
+        # The second term finds losses before a process's first scrape, and the third the links that a restart dropped.
+        expr: >-
+          count by (job) (
+            increase(castle_mails_lost_total[1h]) > 0
+            or castle_mails_lost_total > 0 and time() - castle_start_time_seconds < 3600
+            or max_over_time((
+              last_over_time(castle_mail_links_waiting[1h] offset 1m) > 0
+              and castle_start_time_seconds != last_over_time(castle_start_time_seconds[1h] offset 1m)
+            )[1h:1m])
+          )
+        labels: {severity: ticket}
+        annotations:
+          summary: "Emails were lost in the last hour."
+
+      - alert: CastleMailQuota
+        expr: max by (job, share) (max_over_time(castle_mail_quota_exhausted[1h])) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "The share {{ $labels.share }} of the email quota is used up."
 
   - name: castle-nodes
     rules:
