@@ -58,6 +58,7 @@ package struct NotificationMails: Sendable {
   private static let ageMaxAtFirst: Int64 = 60_000_000
   private static let retryInterval: Int64 = 1_000_000
   private static let postponedAction = "mail.postponed"
+  private static let settledAction = "mail.settled"
   private static let withheldAction = "mail.withheld"
 
   private let composer: MailComposer
@@ -279,7 +280,7 @@ package struct NotificationMails: Sendable {
     case .position(let number): .noteMailed(number)
     case .postponed(let numbers): note(postponedAction, numbers)
     case .withheld(let numbers): note(withheldAction, numbers)
-    case .settled(let numbers): note("mail.settled", numbers)
+    case .settled(let numbers): note(settledAction, numbers)
     }
   }
 }

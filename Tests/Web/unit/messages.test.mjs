@@ -23,7 +23,7 @@ const found = (text, pattern) => [...text.matchAll(pattern)].map((match) => matc
 const named = new Set([
   ...found(page, /\bt\('([^']+)'/g),
   ...found(page, /'([a-z]\w*\.(?!json)[\w.]+)'/g).filter((key) => sections.has(key.split('.')[0])),
-  ...found(mail, /"(mail\.(?!refused)[\w.]+)"/g),
+  ...found(mail, /(?<![aA]ction(?::| =) )"(mail\.[\w.]+)"/g),
 ]);
 
 test('every key in the code has a message', () => {
