@@ -79,7 +79,9 @@ extension FundsRejection {
   static let balance = FundsRejection(
     -4026, "balance", "Your available balance is too low.", .init(.balance, field: "amount"))
   static let tooManyOpen = FundsRejection(
-    -4005, "open", "You have too many open withdrawals. Wait for one to complete.",
+    -4005, "open",
+    "You have too many open withdrawals, or too many were cancelled today. "
+      + "Wait for one to complete, or until midnight UTC.",
     .init(.withdrawalsOpen))
   static let idReused = FundsRejection(
     -4032, "taken", "Another withdrawal has this id.", .init(.withdrawalID))
