@@ -30,6 +30,8 @@ struct NaiveUsers {
   var policy = UserPolicy.standard
   /// The number of audit records.
   var records: UInt64 = 0
+  /// Whether the last command has a record only if the engine still held a session that had expired.
+  var isRecordOptional = false
   var accounts: [AccountID]
   /// The account of each active key that can withdraw.
   var withdrawalKeys: [AccountID] = []
@@ -82,10 +84,19 @@ struct NaiveUsers {
         try checkProof(proof, users[prover], stamp)
       }
     }
+    let before = sessions
     let reply = try execute(command, key, actor, stamp)
     if let proof, let prover {
       use(proof, prover, stamp, command)
       tries[BookAttempt.subject(of: key)] = nil
+    }
+    // A customer's request that ends no session and uses up no code leaves no record.
+    if case .users(.endSessions) = command, let actor, users[actor].roles.isEmpty,
+      proof == nil || proof?.factor == .password
+    {
+      let ended = before.filter { !sessions.contains($0) }
+      if ended.isEmpty { return reply }
+      isRecordOptional = ended.allSatisfy { $0.end <= stamp }
     }
     if isRecorded(command, reply) { records += 1 }
     return reply

@@ -208,6 +208,10 @@ struct RandomUserCommands {
         }
       default: accepted["\(command)".prefix { $0 != "(" }.description, default: 0] += 1
       }
+      if naive.isRecordOptional, world.exchange.trailHead.number + 1 == naive.records {
+        naive.records -= 1
+      }
+      naive.isRecordOptional = false
       if let found = try difference(&world, naive) { return "\(place): \(found)" }
       if step % 60 == 59 {
         let hash = world.collect()

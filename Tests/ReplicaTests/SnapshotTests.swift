@@ -39,7 +39,9 @@ import Testing
     try Self.leaveBehind(node, world)
     world.start(node)
     world.trade(300, every: 5_000)
-    #expect(world.run(upTo: 60_000_000) { !world.installs.isEmpty })
+    // The log can be compacted again during the first transfer.
+    let end = try #require(world.leader?.boot).coordinator.commitIndex
+    #expect(world.run(upTo: 60_000_000) { node.boot?.coordinator.appliedIndex ?? 0 >= end })
     world.settle()
     #expect(world.violations == [])
     #expect(world.installs.count >= 1 && world.installs.count <= 2)

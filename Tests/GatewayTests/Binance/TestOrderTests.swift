@@ -12,8 +12,10 @@ import Wire
   private static let limit =
     "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&price=100&quantity="
 
-  /// The errors that depend on balances or on the book, which a test order does not check.
-  private static let stateErrors = ["insufficient balance", "liquidity", "Not enough"]
+  /// The errors that depend on balances, the book or the order counts, which a test order does not check.
+  private static let stateErrors = [
+    "insufficient balance", "liquidity", "Not enough", "Too many new orders",
+  ]
 
   @Test func `a test order is checked against MAX_ASSET`() throws {
     let venue = try Venue()
