@@ -5,12 +5,16 @@
 // incarnations proves that there are two clusters.
 // Not here: the continuity of the archived log (LogArchive).
 
+import Glibc
 import Raft
 import Storage
 import Support
 
 /// The identity of a running cluster.
 struct BackupOwnership {
+  /// The seconds by which the clocks of two machines that take backups may differ.
+  private static let clockErrorMax = 3600
+
   /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
   /// Whether the id is random, so that no other cluster has it.
@@ -48,9 +52,10 @@ struct BackupOwnership {
 
   /// Returns the exchange's complete snapshots in a destination, oldest first.
   func snapshots(in destination: any BackupDestination) throws(CtlFailure) -> [BackupSnapshot] {
-    BackupSnapshot.complete(try destination.list("\(exchange)/snapshot-")).sorted {
-      $0.time < $1.time
-    }
+    // A snapshot that a fast clock has dated must not postpone the next one.
+    let latest = time(nil) + Self.clockErrorMax
+    return BackupSnapshot.complete(try destination.list("\(exchange)/snapshot-"))
+      .filter { $0.seconds <= latest }.sorted { $0.time < $1.time }
   }
 
   /// Returns whether the log may be archived after the snapshot. It may not if the manifest is corrupt or all members

@@ -12,8 +12,6 @@ import Wire
 
 /// The state of one backup run.
 struct BackupScheduler {
-  /// The seconds by which the clocks of two machines that take backups may differ.
-  private static let clockErrorMax = 3600
   /// The bounds of the interval between scans of the destination, in seconds.
   private static let scanSecondsMin = 5
   private static let scanSecondsMax = BackupDrill.seconds ?? 600
@@ -264,8 +262,7 @@ struct BackupScheduler {
   /// - Throws: if the newest one belongs to another cluster.
   private mutating func findSnapshots(of owner: BackupOwnership) throws(CtlFailure) {
     let found = try owner.snapshots(in: destination)
-    // A snapshot that a fast clock has dated must not postpone the next one.
-    newest = found.last { age($0) > -Self.clockErrorMax }
+    newest = found.last
     isOwn = isOwn.filter { $0.value && found.contains($0.key) }
     // The newest is checked every time, because another cluster may have taken over the admin URLs.
     for snapshot in found where isOwn[snapshot] == nil || snapshot == newest {
