@@ -1,6 +1,7 @@
 """A client with costly queries gets a share of the publisher, and no more."""
 
 import json
+import signal
 
 import pytest
 
@@ -14,12 +15,22 @@ DELAYED = "castle_queries_delayed_total"
 @pytest.fixture(scope="module")
 def reader():
     with Cluster(nodes=1) as cluster:
-        yield HistoryReader(cluster, 1)
+        yield HistoryReader(cluster, 2)
 
 
 @pytest.fixture(scope="module")
 def other(reader):
     return reader.cluster.customer("other", USDT=100)
+
+
+def at_once(reader, *arguments):
+    """Sends a burst while the node stands still, because it could answer the queries as fast as they are sent."""
+    process = reader.cluster.processes[0]
+    process.send_signal(signal.SIGSTOP)
+    try:
+        return reader.burst(*arguments)
+    finally:
+        process.send_signal(signal.SIGCONT)
 
 
 def wait_queued(cluster, count):
@@ -34,7 +45,7 @@ def overtaken(cluster, ask):
 
 def test_other_clients_go_ahead_of_a_burst_within_the_weight_limit(reader, other):
     cluster = reader.cluster
-    with reader.burst() as burst:
+    with at_once(reader) as burst:
         wait_queued(cluster, QUERIES_PER_MINUTE // 2)
         assert overtaken(cluster, other.balances) > QUERIES_PER_MINUTE // 10
     assert burst.statuses == [200] * QUERIES_PER_MINUTE
@@ -43,7 +54,7 @@ def test_other_clients_go_ahead_of_a_burst_within_the_weight_limit(reader, other
 
 def test_an_account_gains_nothing_from_many_addresses(reader, other):
     cluster, count = reader.cluster, 250
-    with reader.burst(count, tuple(f"127.0.4.{number}" for number in range(1, count + 1))) as burst:
+    with at_once(reader, count, tuple(f"127.0.4.{number}" for number in range(1, count + 1))) as burst:
         wait_queued(cluster, count // 2)
         # With a share for each address, every one of these would wait for a whole round.
         assert overtaken(cluster, lambda: [other.balances() for _ in range(4)]) > count // 10
