@@ -253,7 +253,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     budget.changeResponses(by: deliveries.reduce(0) { $0 + $1.responseBytes })
     work.post(.published) { [self] position in
       budget.changeResponses(by: -deliveries[position].responseBytes)
-      complete(deliveries, position..<position + 1)
+      completeStep(deliveries, position..<position + 1)
       return position + 1 < deliveries.count ? .more : .done
     }
   }
@@ -262,7 +262,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private func deliver(outcomes: [Delivery]) {
     work.post(.outcomes) { [self] step in
       let end = min((step + 1) * Self.stepOutcomes, outcomes.count)
-      complete(outcomes, step * Self.stepOutcomes..<end)
+      completeStep(outcomes, step * Self.stepOutcomes..<end)
       return end < outcomes.count ? .more : .done
     }
   }
@@ -295,7 +295,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   }
 
   /// Completes one step's deliveries. Stages move to the step of their outcome, since other lanes run in between.
-  private func complete(_ all: [Delivery], _ step: Range<Int>) {
+  private func completeStep(_ all: [Delivery], _ step: Range<Int>) {
     func boundary(_ end: Int) -> Int { end > 0 && all[end - 1].isStages ? end - 1 : end }
     for position in boundary(step.lowerBound)..<boundary(step.upperBound) {
       complete(all[position])

@@ -249,7 +249,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink, StreamSink,
   func respond(_ number: UInt64, _ response: Response) {
     guard !isClosing else { return }
     // A page cannot wait: its subscription would not notice the live events that are given up meanwhile.
-    guard number < UserDataStreams.firstPage, !loop.fanout.catchUp(subscriber) else {
+    guard subscriber.isWaiting, number < UserDataStreams.firstPage, !loop.fanout.catchUp(subscriber)
+    else {
       return pass(number, response)
     }
     // The events that the response may reflect go first.
