@@ -4,18 +4,15 @@
 
 extension AdminService {
   var outputLines: String {
-    func counter(_ name: String, _ help: String, _ counter: Counter) -> String {
-      "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) counter\ncastle_\(name) \(counter.current)\n"
-    }
     let budget = loops[0].budget
     return Metrics.gauge(
       "output_bytes", "Output that waits for clients.", [("", "\(budget.usedBytes)")])
       + Metrics.gauge(
         "output_budget_bytes", "Waiting output above which stalled clients are disconnected.",
         [("", "\(OutputBudget.bytesMax)")])
-      + counter(
+      + Metrics.counter(
         "output_cut_total", "Connections reset to keep the budget of output.", budget.closed)
-      + counter(
+      + Metrics.counter(
         "user_data_refused_total", "User data subscriptions refused at their account's limit.",
         loops[0].streams.feed.seats.refused)
   }

@@ -1,4 +1,4 @@
-// MailMetrics: what the mail thread has sent and lost, and what waits.
+// MailMetrics: counts the emails that are sent, lost and waiting.
 //
 // Not here: the queue (Gateway's Outbox), the checklist's texts (Admin).
 
@@ -22,18 +22,14 @@ final class MailMetrics: Sendable {
   var text: String {
     let queue = queue.withLock { $0 }
     let shares = MailQuota.Share.ofMails.map {
-      "castle_mail_quota_exhausted{share=\"\($0.rawValue)\"} \(queue.exhaustedShares.contains($0) ? 1 : 0)\n"
+      (label: "share=\"\($0.rawValue)\"", value: queue.exhaustedShares.contains($0) ? "1" : "0")
     }
-    return """
-      # HELP castle_mail_links_waiting Waiting emails with requested links, which a restart would lose.
-      # TYPE castle_mail_links_waiting gauge
-      castle_mail_links_waiting \(queue.links)
-      # HELP castle_mail_deferred Waiting emails that the mail server has deferred.
-      # TYPE castle_mail_deferred gauge
-      castle_mail_deferred \(queue.deferred)
-      # HELP castle_mail_quota_exhausted 1 while a share of mail-quota has no room.
-      # TYPE castle_mail_quota_exhausted gauge
-
-      """ + shares.joined()
+    return Metrics.gauge(
+      "mail_links_waiting", "Waiting emails with requested links, which a restart would lose.",
+      [("", "\(queue.links)")])
+      + Metrics.gauge(
+        "mail_deferred", "Waiting emails that the mail server has deferred.",
+        [("", "\(queue.deferred)")])
+      + Metrics.gauge("mail_quota_exhausted", "1 while a share of mail-quota has no room.", shares)
   }
 }

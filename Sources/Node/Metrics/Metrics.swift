@@ -127,6 +127,11 @@ final class Metrics: Sendable {
       + values.map { "castle_\(name)\($0.isEmpty ? "" : "{\($0)}") \($1)\n" }.joined()
   }
 
+  /// Formats a counter without labels.
+  static func counter(_ name: String, _ help: String, _ counter: Counter) -> String {
+    "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) counter\ncastle_\(name) \(counter.current)\n"
+  }
+
   /// Formats the counters, `gauges` and the preformatted `labelled` lines for Prometheus.
   func text(
     gauges: [(name: String, help: String, value: String)], labelled: String, linesLost: Counter
@@ -136,8 +141,7 @@ final class Metrics: Sendable {
       out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) \(kind)\n"
     }
     func counter(_ name: String, _ help: String, _ counter: Counter) {
-      head(name, help, "counter")
-      out += "castle_\(name) \(counter.current)\n"
+      out += Self.counter(name, help, counter)
     }
     head("http_responses_total", "HTTP responses by status class.", "counter")
     for (offset, counter) in statuses.enumerated() {

@@ -8,12 +8,9 @@ struct QueryMetrics: Sendable {
   let shed = Counter()
 
   var text: String {
-    [
-      ("delayed", "Queries that let a later one of another client go first.", delayed),
-      ("shed", "Queries rejected because too many were waiting.", shed),
-    ].map { kind, help, counter in
-      let name = "castle_queries_\(kind)_total"
-      return "# HELP \(name) \(help)\n# TYPE \(name) counter\n\(name) \(counter.current)\n"
-    }.joined()
+    Metrics.counter(
+      "queries_delayed_total", "Queries that let a later one of another client go first.", delayed)
+      + Metrics.counter(
+        "queries_shed_total", "Queries rejected because too many were waiting.", shed)
   }
 }

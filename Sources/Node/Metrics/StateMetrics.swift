@@ -15,9 +15,8 @@ final class StateMetrics: Sendable {
 
   /// Formats the figures for `/metrics`. `time` is cluster time.
   func text(at time: Int64) -> String {
-    let name = "castle_volatility_halts_total"
-    return funds.withLock { $0 }.text(at: time) + markets.withLock { $0 }.text + queries.text
-      + "# HELP \(name) Volatility halts that have started.\n# TYPE \(name) counter\n\(name) \(halts.current)\n"
+    funds.withLock { $0 }.text(at: time) + markets.withLock { $0 }.text + queries.text
+      + Metrics.counter("volatility_halts_total", "Volatility halts that have started.", halts)
   }
 }
 
