@@ -204,8 +204,12 @@ final class CurlTransfer {
     }
   }
 
-  /// libcurl has one error code for an untrusted certificate and a wrong name. Only its text distinguishes them.
+  /// libcurl has one error code for all faults of a certificate. Only its text distinguishes them.
   private func certificateProblem(_ reason: String) -> String {
+    if reason.contains("has expired") || reason.contains("not yet valid") {
+      return "a certificate of the server's chain is not valid now (\(reason)); "
+        + "renew it, or correct this machine's clock"
+    }
     guard reason.contains("subject name") || reason.contains("common name") else {
       return
         "the certificate is not trusted (\(reason)); set \(request.caSetting) to the certificate of its issuer"

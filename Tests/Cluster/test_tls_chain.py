@@ -78,12 +78,17 @@ def served(cluster):
             return link.getpeercert(binary_form=True)
 
 
+def control(cluster, command):
+    url = f"https://127.0.0.1:{cluster.admin_ports[0]}"
+    return exctl(cluster, command, "--ca", str(cluster.folder / "roots.pem"), urls=url)
+
+
 def check_clients(cluster, chain):
     assert served(cluster) == chain[0].der
     roots = str(cluster.folder / "roots.pem")
     url = f"https://127.0.0.1:{cluster.client_ports[0]}/api/v3/ping"
     subprocess.run(["curl", "-fsS", "--noproxy", "*", "--cacert", roots, url], check=True, capture_output=True)
-    code, _, err = exctl(cluster, "status", "--ca", roots, urls=f"https://127.0.0.1:{cluster.admin_ports[0]}")
+    code, _, err = control(cluster, "status")
     assert code == DONE, err
 
 
@@ -207,6 +212,28 @@ def test_chains_that_clients_accept_are_adopted_with_their_earliest_expiry():
         assert crowd.troubles() == []
 
 
+def test_health_and_the_checklist_report_a_near_expiry_and_a_rejected_renewal():
+    def expect(*wanted):
+        """Each finding is the severity in the checklist, and the words of the warning."""
+        def severities():
+            items = cluster.admin("GET", "/admin/v1/checklist")["items"]
+            return [item["severity"] for item in items if item["topic"] == "tls"]
+
+        until(30, severities, lambda: severities() == [severity for severity, _ in wanted])
+        code, out, _ = control(cluster, "health")
+        warnings = out.splitlines()[1:]
+        assert code == DONE and len(warnings) == len(wanted), out
+        assert all(words in line for line, (_, words) in zip(warnings, wanted, strict=True)), out
+
+    with node_with(below(issuer(ends=13))) as cluster:
+        expiry = "warning", "chain expires on"
+        expect(expiry)
+        renew(cluster, below(issuer(ends=-1)))
+        expect(("danger", "CN=next issuer, which expired on"), expiry)
+        renew(cluster, below(issuer(ends=15)))
+        expect()
+
+
 def test_intermediates_are_sent_in_order():
     leaf, lower, upper = three_levels()
     with node_with([leaf, upper, lower]) as cluster:
@@ -263,6 +290,8 @@ def test_a_node_with_a_bad_chain_starts_reports_it_and_takes_a_good_one():
         metrics = cluster.metrics(0)
         assert (metrics[REFUSED], metrics[END]) == (1, chain[1].end)
         until(30, "the checklist is silent", lambda: "has expired" in str(cluster.admin("GET", "/admin/v1/checklist")))
+        advice = control(cluster, "status")[2]
+        assert "has expired); renew it" in advice and "--ca" not in advice, advice
         good = below(ISSUER)
         renew(cluster, good)
         cluster.tls = verifying

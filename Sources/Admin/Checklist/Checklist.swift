@@ -99,6 +99,14 @@ struct Checklist {
       add(
         .danger, .tls, "The certificate of \(nodes) has expired.",
         "Replace the files `tls-certificate` and `tls-key`.")
+    case .certificateRefused:
+      add(
+        .danger, .tls, "The TLS files of \(nodes) hold a chain or key that clients cannot use.",
+        "Follow the warning in `exctl health` before you restart such a node.")
+    case .certificateExpiring:
+      add(
+        .warning, .tls, "A certificate in the chain of \(nodes) expires within 14 days.",
+        "Renew the files `tls-certificate` and `tls-key`.")
     case .noTrustedProxy:
       add(
         .warning, .proxies,

@@ -208,7 +208,7 @@ extension AdminService {
       ),
       (
         "tls_certificate_refused", "1 if the TLS files are unusable for clients.",
-        certificate.hasFailed ? "1" : "0"
+        certificate.objection == nil ? "0" : "1"
       ),
     ]
   }

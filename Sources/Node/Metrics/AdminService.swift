@@ -178,6 +178,7 @@ final class AdminService: HTTPService {
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
       + facts.settings.web.branding.ignoredErrors + peers.nameWarnings
+    problems.warnings += certificate?.warnings ?? []
     problems.warnings += shared.stateMetrics.funds.withLock { $0.warnings }
     if shared.catalog.withLock({ $0.isClosed }) {
       problems.warnings.append("the exchange is closed to customers: see 'exctl restore status'")

@@ -117,6 +117,8 @@ extension AdminService {
     case .plainHTTP: settings.clientLogin == .refused || settings.adminLogin == .refused
     case .loopbackOnly: settings.clientLogin == .loopback
     case .certificateExpired: certificate.map { $0.end < SystemClock.wall() / 1_000_000 } ?? false
+    case .certificateRefused: certificate?.objection != nil
+    case .certificateExpiring: certificate?.expiresSoon ?? false
     case .noTrustedProxy:
       settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
     case .untrustedProxy: shared.bans.warning != nil

@@ -1,9 +1,9 @@
 // Holds the current TLS certificate and hot reloads it when its files change, for certificate rotation without a
 // restart.
 //
-// Invariants: new connections use the latest valid certificate and open ones keep theirs. An
-// unusable certificate or key only produces a log line and a metric. A chain that clients reject
-// never replaces one that works, and never prevents a start, because the cluster needs the vote.
+// Invariants: new connections use the latest valid certificate and open ones keep theirs. A chain
+// that clients reject never replaces one that works, and never prevents a start, because the
+// cluster needs the vote.
 // Not here: loading and validation (ServerCertificate).
 
 import Glibc
@@ -44,7 +44,7 @@ final class CertificateReloader: Sendable {
   private let log: Logger
   private let queue = Inbox<Event>(capacity: 1)
   private let current: Mutex<ServerCertificate>
-  private let failed = Atomic<Bool>(false)
+  private let lastObjection = Mutex<String?>(nil)
   private let first: FileState
 
   /// Loads the certificate and key. Blocking.
@@ -64,8 +64,20 @@ final class CertificateReloader: Sendable {
   var context: NIOSSLContext { current.withLock { $0.context } }
   /// When the first certificate that clients need expires, in seconds since 1970.
   var end: Int64 { current.withLock { $0.chain.end } }
-  /// Whether the files hold a chain or key that clients cannot use, or may reject.
-  var hasFailed: Bool { failed.load(ordering: .relaxed) }
+  /// Why clients cannot use the chain or key in the files, or may reject it.
+  var objection: String? { lastObjection.withLock { $0 } }
+  /// Whether the chain is still valid, but needs a renewal.
+  var expiresSoon: Bool { (0...Self.renewalTime).contains(end - Self.now) }
+
+  /// The warnings for `exctl health`.
+  var warnings: [String] {
+    let expiry =
+      "the TLS certificate chain expires on \(X509Certificate.day(end)): renew \(files.certificate)"
+    return [objection, expiresSoon ? expiry : nil].compactMap { $0 }
+  }
+
+  /// The last seconds of a chain's life, in which the alert `CastleCertificate` fires too.
+  private static let renewalTime: Int64 = 14 * 86_400
 
   private static var now: Int64 { SystemClock.wall() / 1_000_000 }
 
@@ -110,7 +122,7 @@ final class CertificateReloader: Sendable {
       refuse(objection)
     } else {
       current.withLock { $0 = new }
-      let end = LogLine.timestamp(max(0, new.chain.end) * 1_000_000).prefix(10)
+      let end = X509Certificate.day(new.chain.end)
       log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
       report(new)
     }
@@ -118,13 +130,14 @@ final class CertificateReloader: Sendable {
   }
 
   private func refuse(_ reason: String) {
-    failed.store(true, ordering: .relaxed)
-    log.error("\(reason); the previous TLS certificate stays in use")
+    let text = "\(reason); the previous TLS certificate stays in use"
+    lastObjection.withLock { $0 = text }
+    log.error("\(text)")
   }
 
   /// Reports on a certificate that is now in use.
   private func report(_ certificate: ServerCertificate) {
-    failed.store(certificate.objection != nil, ordering: .relaxed)
+    lastObjection.withLock { $0 = certificate.objection }
     guard let objection = certificate.objection else { return }
     if certificate.chain.problem != nil {
       log.error("\(objection); until then, clients will reject it")

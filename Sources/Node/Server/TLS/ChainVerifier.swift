@@ -44,6 +44,11 @@ final class X509Certificate: Equatable, @unchecked Sendable {  // never changed 
     return issuer == other.subject && X509_verify(handle, X509_get0_pubkey(other.handle)) == 1
   }
 
+  /// Formats the date of a time in seconds since 1970.
+  static func day(_ seconds: Int64) -> Substring {
+    LogLine.timestamp(max(0, seconds) * 1_000_000).prefix(10)
+  }
+
   private static func text(_ name: OpaquePointer?) -> String {
     guard let line = X509_NAME_oneline(name, nil, 0) else { return "" }
     defer { CRYPTO_free(line, nil, 0) }
@@ -102,9 +107,7 @@ struct ChainVerifier {
 
   /// Describes the failure, as the rest of a sentence about its certificate.
   var reason: String? {
-    func day(_ seconds: Int64) -> Substring {
-      LogLine.timestamp(max(0, seconds) * 1_000_000).prefix(10)
-    }
+    let day = X509Certificate.day
     guard let (code, certificate) = failure else { return nil }
     switch code {
     case X509_V_ERR_CERT_HAS_EXPIRED: return "expired on \(day(certificate.end))"
