@@ -59,6 +59,7 @@ extension Coordinator {
     status.clock.offset = clock.offset
     status.clock.ahead = clock.lead
     status.clock.isGuessed = clock.isGuessed
+    status.clock.disagreement = clockDisagreement(now)
     status.load = presentLoad
     let known = consensus.configuration?.members.map(\.id) ?? admission.voters
     status.peers = known.filter { $0 != identity.id }.map { peer in
@@ -132,10 +133,10 @@ extension Coordinator {
     } else if lacksSpace {
       faults.append("low disk space on the leader: new orders are rejected until space is freed")
     }
-    if clock.isDisputed, !clock.isGuessed {
+    if let disagreement = clockDisagreement(now), !clock.isGuessed {
       faults.append(
-        "no majority of the voters' clocks agrees, so cluster time continues from the last agreed"
-          + " time: fix NTP before you restart a node")
+        "no majority of the voters' clocks agrees (\(disagreement)), so cluster time continues from"
+          + " the last agreed time: fix NTP before you restart a node")
     }
     if storeStalls { faults.append("the state store has stalled: check its disk") }
     if let halt = reason(.haltedApply) { faults.append(halt) }
@@ -145,6 +146,13 @@ extension Coordinator {
           + " replace this node if its disk has failed")
     }
     return faults
+  }
+
+  /// Describes the largest difference between the clocks, while no majority of them agrees.
+  private func clockDisagreement(_ now: Moment) -> String? {
+    guard clock.isDisputed, let (node, offset) = clock.furthestPeer(now) else { return nil }
+    return "the clock of node \(node) is \(ReplicaStatus.Clock.text(abs(offset)))"
+      + " \(offset > 0 ? "ahead of" : "behind") that of node \(identity.id)"
   }
 
   /// The faults that need no operator.

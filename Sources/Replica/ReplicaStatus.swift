@@ -102,15 +102,17 @@ public struct ReplicaStatus: Sendable {
     public var ahead: Int64 = 0
     /// Whether `time` is only the lowest of the clocks, which have disagreed since the node started.
     public var isGuessed = false
+    /// The largest difference between the clocks, while no majority of them agrees.
+    var disagreement: String?
 
     public init() {}
 
     /// Why clients with a correct clock may be rejected, with the remedy.
     public var fault: String? {
       if isGuessed {
-        return
-          "no majority of the voters' clocks has agreed since this node started, so it uses the"
-          + " lowest clock: fix NTP, or start the missing nodes"
+        return "no majority of the voters' clocks has agreed since this node started"
+          + (disagreement.map { " (\($0))" } ?? "")
+          + ", so it uses the lowest clock: fix NTP, or start the missing nodes"
       }
       guard ahead > 0 else { return nil }
       return "the exchange's time is \(Self.text(ahead)) ahead of the nodes' clocks, and clients"
@@ -119,7 +121,7 @@ public struct ReplicaStatus: Sendable {
     }
 
     /// Rounds a duration to a readable unit.
-    private static func text(_ duration: Int64) -> String {
+    static func text(_ duration: Int64) -> String {
       let units: [(seconds: Int64, name: String)] = [(86_400, "days"), (3_600, "h"), (60, "min")]
       let seconds = (duration + 500_000) / 1_000_000
       let unit = units.first { seconds >= 5 * $0.seconds } ?? (1, "s")

@@ -89,6 +89,12 @@ def test_status_tells_the_fault_of_a_node_that_is_still_ready():
         clock.write_text("30")
         told = re.compile(r"^node 3 is ready, but: .*clock", re.M)
         until(60, lambda: exctl(cluster, "status")[1], lambda: told.search(exctl(cluster, "status")[1]))
+        code, out, _ = exctl(cluster, "health", "--wait", "60")
+        assert code == DONE and "warning: node 3 is ready, but: the wall clock is off by" in out, out
+        cluster.kill(0)
+        words = "agrees (the clock of node 3 is 30 s ahead of that of node 2)"
+        until(60, lambda: exctl(cluster, "health", "--nodes", "2"),
+              lambda: words in exctl(cluster, "health", "--nodes", "2")[1])
 
 
 def own_clocks(cluster):
@@ -122,6 +128,7 @@ def test_a_leader_that_starts_with_a_wrong_clock_beside_one_other_node_leaves_no
             assert all(someone.order("BTCUSDT", "BUY", node=node, **ORDER)["orderId"] for node in (0, 1))
         code, _, text = exctl(cluster, "health", "--nodes", "2")
         assert code == FAILED and "uses the lowest clock" in text, text
+        assert f"node 1 is 8 h {'ahead of' if error > 0 else 'behind'} that of node 2" in text, text
 
         cluster.start(2)
         ok(cluster, "health", "--wait", "60")

@@ -56,6 +56,21 @@ import Testing
     #expect(try world.leader === restarted && world.status(restarted).clock.isGuessed)
   }
 
+  @Test func `a leader that guesses the time does not yield to a voter that hears fewer clocks`()
+    throws
+  {
+    let world = try World.warm(76) { $0.nodes = 5 }
+    for node in world.nodes { world.crash(node) }
+    world.nodes[1].machine.wallOffset = Self.errors[0]
+    world.setBlocked(world.nodes[1], world.nodes[2], true)
+    world.run(5_000_000)
+    for node in world.nodes.prefix(3) { world.start(node) }
+    world.run(10_000_000)
+    let term = try world.status(world.nodes[0]).term
+    world.run(60_000_000)
+    #expect(try world.leader === world.nodes[0] && world.status(world.nodes[0]).term == term)
+  }
+
   @Test(arguments: errors)
   func `a restarted node takes the time from the one that has kept running`(offset: Int64) throws {
     let world = try World.serving(74)

@@ -221,6 +221,15 @@ public struct ClusterClock: Sendable {
   /// Whether cluster time is only the lowest of the clocks, which have disagreed since this node started.
   public var isGuessed: Bool { basis == .lowest }
 
+  /// Whether this node has heard other voters' clocks since it started, but never a majority that agrees.
+  var lacksAgreedTime: Bool { isGuessed || basis == .minority && isVoter && !samples.isEmpty }
+
+  /// Returns the other voter whose wall clock is furthest from the local one, and that clock minus the local one.
+  func furthestPeer(_ now: Moment) -> (node: NodeID, offset: Int64)? {
+    samples.filter { now.monotonic - $0.last <= Self.sampleLife }
+      .max { $0.offset.magnitude < $1.offset.magnitude }.map { ($0.peer, $0.offset) }
+  }
+
   private mutating func collectOffsets(_ now: Moment) {
     offsets.clear()
     if isVoter { offsets.append(0) }

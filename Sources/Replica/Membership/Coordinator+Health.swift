@@ -73,7 +73,7 @@ extension Coordinator {
     if health.isDraining { present.insert(.draining) }
     if hasObsoleteReport { present.insert(.stateReplaced) }
     if isBehind || isStale || isSlow || health.isResting { present.insert(.behind) }
-    if clock.isOff || clock.isGuessed { present.insert(.clockOff) }
+    if clock.isOff || clock.lacksAgreedTime { present.insert(.clockOff) }
     if health.watchesTime { present.insert(.watchesTime) }
     return present
   }

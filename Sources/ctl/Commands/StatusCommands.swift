@@ -61,9 +61,12 @@ struct HealthCommand: ParsableCommand {
       usleep(100_000)
       poll = StatusPoll(client)
     }
+    let faults = ["storeFaults", "clientFaults", "conflicts"].flatMap(poll.lines)
+    // If the check fails, its error gives the reasons.
+    let reasons = poll.readyCount >= wanted && faults.isEmpty ? poll.reasons : []
     cluster.printing.show(poll.json) {
-      (["\(poll.readyCount) of \(client.urls.count) nodes are ready"] + poll.warnings)
-        .joined(separator: "\n")
+      (["\(poll.readyCount) of \(client.urls.count) nodes are ready"]
+        + reasons.map { "warning: \($0)" } + poll.warnings).joined(separator: "\n")
     }
     try poll.requireResponse()
     if let mismatch = poll.mismatch {
@@ -71,7 +74,7 @@ struct HealthCommand: ParsableCommand {
     }
     if let divergence = poll.divergence { throw CtlFailure(divergence) }
     if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
-    try poll.requireNone(of: "storeFaults", "clientFaults", "conflicts")
+    guard faults.isEmpty else { throw CtlFailure(faults.joined(separator: "; ")) }
   }
 
   /// Describes why each unready node is not ready.
@@ -162,7 +165,8 @@ struct VerifyCommand: ParsableCommand {
           + unseen.joined(separator: ", "))
     }
     guard gaps.isEmpty else { throw CtlFailure(gaps.joined(separator: "; ")) }
-    try poll.requireNone(of: "storeFaults")
+    let faults = poll.lines(of: "storeFaults")
+    guard faults.isEmpty else { throw CtlFailure(faults.joined(separator: "; ")) }
   }
 
   private func show(_ found: [Finding], _ digests: HistoryComparison?, _ index: Int64) {
@@ -196,13 +200,5 @@ struct VerifyCommand: ParsableCommand {
       let at = status["hashes"]?.elements?.first { $0["index"]?.integer == index }
       return Finding(node: "node \(status.cell("id"))", hash: at?["stateHash"]?.text)
     }
-  }
-}
-
-extension StatusPoll {
-  /// Throws if a node's status has a fault in one of these lists.
-  fileprivate func requireNone(of lists: String...) throws(CtlFailure) {
-    let faults = lists.flatMap(lines)
-    guard faults.isEmpty else { throw CtlFailure(faults.joined(separator: "; ")) }
   }
 }

@@ -146,17 +146,18 @@ struct StatusPoll {
     return ([table.text] + notes).joined(separator: "\n")
   }
 
-  /// The lines below the table, which describe problems of nodes and of the cluster.
-  private var notes: [String] {
-    let reasons = results.compactMap { node -> String? in
-      guard let status = try? node.result.get(), let reason = status["reason"]?.text,
-        !reason.isEmpty
-      else { return nil }
+  /// The faults that the responding nodes report, whether or not they are ready.
+  var reasons: [String] {
+    statuses.compactMap { status in
+      guard let reason = status["reason"]?.text, !reason.isEmpty else { return nil }
       let state = status["ready"] == .bool(true) ? "is ready, but" : "is not ready"
       return "node \(status.cell("id")) \(state): \(reason)"
     }
-    return reasons + warnings + others.map(\.note)
-      + [mismatch, raiseNote, auditNote].compactMap { $0 }
+  }
+
+  /// The lines below the table, which describe problems of nodes and of the cluster.
+  private var notes: [String] {
+    reasons + warnings + others.map(\.note) + [mismatch, raiseNote, auditNote].compactMap { $0 }
   }
 
   /// When the behaviour version rises and the rollback ends, or what the raise waits for.
