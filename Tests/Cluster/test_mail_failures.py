@@ -10,6 +10,7 @@ from castle import Cluster, until
 from mail_server import flags
 from people import Clock
 from postfix import Postfix
+from test_exctl import FAILED, exctl, ok
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 and not os.environ.get("CI"), reason="Postfix starts only as root")
 
@@ -85,6 +86,17 @@ def test_a_warning_outlasts_a_fault_of_the_server(reply, settings):
         venue.clock.move(HOUR)
         venue.wait_warnings("ada@example.com", 1)
         assert venue.total("mails_lost_total") == 0
+
+
+def test_the_checklist_reports_a_deferred_test_until_an_email_is_accepted():
+    with running() as venue:
+        venue.postfix.start(smtpd_recipient_restrictions="check_policy_service unix:private/absent")
+        assert exctl(venue.cluster, "mail", "test", "ada@example.com")[0] == FAILED
+        venue.wait_checklist("could not be sent")
+        venue.postfix.start()
+        ok(venue.cluster, "mail", "test", "ada@example.com")
+        until(60, "the checklist keeps the failure",
+              lambda: "could not be sent" not in exctl(venue.cluster, "checklist")[1], pause=0.5)
 
 
 def test_under_a_rate_limit_a_warning_overtakes_sign_ups():

@@ -1,8 +1,8 @@
 // Outbox: the queue of unsent emails, their order and their retry schedule.
 //
 // Invariants: an email leaves the queue only when it is accepted or reported as lost, or when another node or a
-// summary takes it over. Each kind has its own capacity. A deferred email delays no other, and an unusable server
-// delays a new email by at most `pause`.
+// summary takes it over. Each kind has its own capacity. A deferred email delays no new one of its kind, and an
+// unusable server delays a new email by at most `pause`.
 // Not here: sending (Node), choosing notifications (NotificationMails), the provider's quota (MailQuota).
 
 /// The result of an attempt to send an email.
@@ -139,11 +139,9 @@ public struct Outbox: Sendable {
   /// Records the outcome for the email from `next`.
   public mutating func record(_ outcome: MailResult, of mail: Mail, at time: Int64) {
     guard let index = self[mail.kind].firstIndex(where: { $0.mail == mail }) else { return }
-    if outcome == .unavailable {
-      unavailableUntil = time + Self.pause
-    } else {
-      notificationsInARow = mail.kind == .notification ? notificationsInARow + 1 : 0
-    }
+    if outcome == .unavailable { unavailableUntil = time + Self.pause }
+    // A failure uses up a turn too, because the server may fail only for this email's recipient.
+    notificationsInARow = mail.kind == .notification ? notificationsInARow + 1 : 0
     if outcome == .accepted { retryNotificationsEarly(at: time) }
     guard outcome == .deferred || outcome == .unavailable else {
       return finish(self[mail.kind].remove(at: index).mail, outcome == .rejected ? .rejected : nil)

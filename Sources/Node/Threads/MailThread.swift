@@ -69,6 +69,8 @@ final class MailThread: Sendable {
           let (outcome, receipt) = send(mail)
           // A probe does not show that the server accepts emails.
           if outcome == .accepted, mail != .probe { outbox.wake(at: time) }
+          // This email is not queued, so nothing else would report its deferral.
+          if outcome == .deferred { shared.isMailFailing.store(true, ordering: .relaxed) }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
         case .trail(let result, let step):
           mailers.audit?.receive(result, step: step, into: &outbox, at: time)
@@ -169,8 +171,12 @@ final class MailThread: Sendable {
     mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
     let result = smtp.client.send(message, from: smtp.sender, to: mail.to)
-    let isFailing = if case .unavailable = result { true } else { false }
-    shared.isMailFailing.store(isFailing, ordering: .relaxed)
+    switch result {
+    case .accepted, .rejected: shared.isMailFailing.store(false, ordering: .relaxed)
+    case .unavailable: shared.isMailFailing.store(true, ordering: .relaxed)
+    // A deferral may concern one recipient or all, so it does not show that the server works again.
+    case .deferred: break
+    }
     switch result {
     case .accepted(let warning):
       let isRepeated = hasWarned.exchange(warning != nil, ordering: .relaxed)

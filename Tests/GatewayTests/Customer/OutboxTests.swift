@@ -103,6 +103,17 @@ struct OutboxTests {
     #expect(sender.sent.count == 6 && sender.sent[4] == "warning")
   }
 
+  @Test(arguments: [(Mail.Kind.signUp, Mail.Kind.notification), (.notification, .link)])
+  func `emails for which the server hangs up cannot keep the turn`(bad: Mail.Kind, good: Mail.Kind)
+  {
+    for number in 0..<3 where bad == .signUp { sender.add("\(number)", .notification) }
+    sender.run()
+    for _ in 0..<50 { sender.add("bad", bad) }
+    sender.add("good", good)
+    sender.run(for: 30 * second) { $0.to == "bad" ? .unavailable : .accepted }
+    #expect(sender.sent.last == "good")
+  }
+
   @Test func `other emails cause only one extra attempt for each scheduled one`() {
     sender.add("stuck", .notification)
     for number in 0..<50 { sender.add("\(number)", .signUp) }
