@@ -144,6 +144,7 @@ def test_the_manual_recovers_from_an_entry_that_crashes_every_node(prefix, tmp_p
         run("exctl health --wait 60")
         assert len(old_ids) == 1 and len(old_ids | exchange_ids()) == 2
 
+        assert "more entries follow" in run('exctl log inspect "node$((node % 3 + 1))" --count 1')
         everything = run('for o in table json; do exctl log inspect "node$((node % 3 + 1))" --count 9999 -o $o; done')
         assert "placeOrder" in everything
         assert not any(text in everything + discarded for text in ("private", customer.key[:8], customer.secret[:8]))

@@ -67,7 +67,10 @@ struct LogCommand: ParsableCommand {
         table.add("\(entry.id.index)", "\(entry.id.term)", entry.kind, "\(entry.bytes)", entry.time)
       }
       let rows = zip(table.text.split(separator: "\n"), [[]] + entries.map(\.commandLines))
-      let list = rows.flatMap { [String($0)] + $1 }.joined(separator: "\n")
+      var list = rows.flatMap { [String($0)] + $1 }.joined(separator: "\n")
+      if let last = entries.last?.id.index, last < log.last.index {
+        list += "\nmore entries follow; raise --count, or continue with --from \(last.value + 1)"
+      }
       let state = log.hardState
       let vote = state.vote.map { "\($0)" } ?? "none"
       return [
