@@ -57,4 +57,4 @@ def test_a_policy_change_credits_each_deposit_once_in_bounded_entries_across_a_f
         credits += page["transfers"]
         cursor = page.get("next") and f"?before={page['next']}"
     assert len({one["txId"] for one in credits}) == len(credits) == policy.credited(leader) == policy.count
-    assert max(collections.Counter(one["index"] for one in credits).values()) == 250
+    assert max(collections.Counter(one["index"] for one in credits).values()) == 32

@@ -41,9 +41,9 @@ struct DepositSweepTests {
   }
 
   @Test(arguments: [false, true])
-  func `an entry credits 250 deposits, oldest first`(isByPolicy: Bool) throws {
+  func `an entry credits 32 deposits, oldest first`(isByPolicy: Bool) throws {
     let venue = try venue(entry: WorkLimits().entry)
-    for number in 0..<1_100 { entry(venue, report(number)) }
+    for number in 0..<140 { entry(venue, report(number)) }
     let change =
       isByPolicy
       ? IdentityCheckTests.require(deposits: 0) : Venue.set(Venue.customer, .level(2, ends: 0))
@@ -51,8 +51,8 @@ struct DepositSweepTests {
     while venue.world.exchange.nextDeadline != nil, credited.count < 10 {
       credited.append(entry(venue))
     }
-    #expect(credited.map(\.count) == (isByPolicy ? [] : [0]) + [250, 250, 250, 250, 100])
-    #expect(Array(credited.joined()) == (0..<1_100).map { "t\($0)" })
+    #expect(credited.map(\.count) == (isByPolicy ? [] : [0]) + [32, 32, 32, 32, 12])
+    #expect(Array(credited.joined()) == (0..<140).map { "t\($0)" })
   }
 
   @Test func `deposits that stay pending use up the share too`() throws {
@@ -76,6 +76,25 @@ struct DepositSweepTests {
     entry(venue, .setFeatures([]))
     #expect(venue.world.exchange.nextDeadline == 0)
     #expect(credited + entry(venue) == (0..<30).map { "t\($0)" })
+  }
+
+  @Test func `a verdict during a pause holds the deposit, which its connector no longer reports`()
+    throws
+  {
+    let venue = try venue(entry: 20)
+    var screened = FundsTests.network
+    screened.isScreened = true
+    guard case .deposit(let deposit) = venue.world.run(report(0)) else {
+      Issue.record("the report was rejected")
+      return
+    }
+    entry(venue, .funds(.setNetwork(screened)), IdentityCheckTests.require(deposits: 0))
+    entry(venue, .setFeatures(.deposits))
+    let item = ScreeningItem(.deposit, id: deposit.id)
+    #expect(
+      venue.world.run(.funds(.custody(.screen(item, passes: true, reason: ""))), key: .edge)
+        == .done)
+    #expect(venue.records.contains { $0.note.details.hasSuffix("reason=notCreditable") })
   }
 
   @Test func `a deposit that has not waited for a level is left to its connector`() throws {

@@ -178,7 +178,7 @@ struct RestoreHoldTests {
     var free: Int64 { venue.world.balance(0, World.base).free }
     try restore(venue)
     let before = free
-    for number in 0..<3_000 {
+    for number in 0..<1_100 {
       #expect(venue.world.run(Self.report("t\(number)")).rejection == nil)
     }
     venue.world.exchange.workLimits = WorkLimits()
@@ -187,11 +187,11 @@ struct RestoreHoldTests {
     venue.world.run(World.upgrade)
     try reload(venue)
     venue.world.exchange.workLimits = WorkLimits()
-    while venue.world.exchange.nextDeadline != nil, credited.count < 20 {
+    while venue.world.exchange.nextDeadline != nil, credited.count < 50 {
       venue.world.passTime()
       credited.append((free - before) / 50)
     }
-    #expect(credited == Array(stride(from: isUpgrading ? 1_000 : 250, through: 3_000, by: 250)))
+    #expect(credited == Array(stride(from: isUpgrading ? 1_000 : 32, to: 1_100, by: 32)) + [1_100])
   }
 
   // MARK: Closing

@@ -71,8 +71,7 @@ extension Exchange {
     if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
     let id = record(
       tradeOf: admission.account, isFirstFill: taker.executed == 0,
-      executedQuote: taker.executedQuote, maker, price, quantity, quote,
-      fees, stamp)
+      executedQuote: taker.executedQuote, maker, price, quantity, quote, fees, stamp)
     let isDone = isLast && !admission.exhaustedBook && admission.unfunded == 0
     taker.fill(quantity, quote, isDone: isDone, stamp)
     book.reduce(maker, by: quantity, side: taker.side.opposite)
@@ -102,8 +101,7 @@ extension Exchange {
   @inline(__always)
   mutating func record(
     tradeOf taker: AccountIndex, isFirstFill: Bool, executedQuote: Int64, _ maker: Int32,
-    _ price: Int64,
-    _ quantity: Int64, _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
+    _ price: Int64, _ quantity: Int64, _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
   ) -> TradeID {
     let symbol = book.orders[maker].symbol
     if isAt(Behaviour.paidVolume) {

@@ -18,6 +18,8 @@ struct DepositLevels {
 extension Exchange {
   /// The visits to deposits that cost one unit of work.
   private static let visitsPerUnit = 4
+  /// The credits of one step. Each takes about ten times as long as a match, and every order's entry includes a step.
+  private static let creditsMax = 32
 
   /// Whether the sweep waits until deposits are enabled again. It would otherwise hold each deposit for an operator.
   var isSweepPaused: Bool { funds.sweep != nil && settings.disabledFeatures.contains(.deposits) }
@@ -82,7 +84,9 @@ extension Exchange {
     var (due, visits, next) = ([String](), 0, DepositPlace?.none)
     funds.deposits.byAge.each(from: sweep.next) { place, _ in
       guard place.seenAt <= sweep.until else { return false }
-      guard due.count + visits / Self.visitsPerUnit < work.limits.unfinished else {
+      guard due.count < Self.creditsMax,
+        due.count + visits / Self.visitsPerUnit < work.limits.unfinished
+      else {
         next = place
         return false
       }

@@ -80,12 +80,13 @@ extension FundsState {
     }
   }
 
-  /// Returns whether a confirmed deposit may have waited for a level, or was booked without a connector.
+  /// Returns whether a confirmed deposit may have waited for a level, or was booked without a connector. From
+  /// `Behaviour.sweptDeposits`, every one may have, because the checks can be turned off while it waits.
   func mayLackReports(
     _ deposit: Deposit, _ users: borrowing UserState, _ shared: borrowing SharedState
   ) -> Bool {
     shared.isAt(Behaviour.identityChecks) && deposit.isConfirmed
-      && (users.policy.identityChecks != .off
+      && (shared.isAt(Behaviour.sweptDeposits) || users.policy.identityChecks != .off
         || networks[deposit.asset, deposit.network]?.isBank == true)
   }
 
