@@ -340,12 +340,13 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
     write(applied.rows, upTo: applied.lastIndex, since: since)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
-    streams.publish(applied.events, model.catalog)
+    let catalog = model.catalog
+    // A subscription that begins too late for a revocation in these events must find it in the catalog.
+    let old = changed ? shared.catalog.withLock { exchange(&$0, with: catalog) } : nil
+    streams.publish(applied.events, catalog)
     shared.metrics.batches.add()
     shared.metrics.rowsStored.add(UInt64(applied.rows.count + marketRows.count))
-    if changed {
-      let catalog = model.catalog
-      let old = shared.catalog.withLock { exchange(&$0, with: catalog) }
+    if let old {
       streams.publishStatuses(from: old, to: catalog)
       reportHalts(in: applied.events, after: old)
     }
