@@ -252,6 +252,20 @@ private struct SteppedLoop {
     #expect(loop.state.budget.messageBytes <= Fanout.accountBytesMax)
   }
 
+  @Test func `a paused subscription keeps no messages, and does not affect the others`() {
+    let (reader, paused) = (Client(loop, [.stream(account)]), Client(loop, [.stream(account)]))
+    let waiting = Broadcast(content(account, bytes: 100), at: 0, loop.state.budget)
+    loop.state.fanout.add(waiting)
+    for _ in 0..<2 { loop.state.fanout.pause(paused.subscriber, .stream(account)) }
+    let skipped = publish([account, account])
+    loop.finish()
+    withExtendedLifetime(waiting) { #expect(loop.state.budget.messageBytes == waiting.footprint) }
+    loop.state.fanout.resume(paused.subscriber, .stream(account))
+    let later = publish([account])
+    loop.finish()
+    #expect(paused.taken == later && reader.taken == [waiting.sequence] + skipped + later)
+  }
+
   @Test func `a held action runs between the earlier messages and the later ones`() {
     let client = Client(loop, [.stream(account)])
     var sent = publish(Array(repeating: account, count: 100), bytes: 10_000)

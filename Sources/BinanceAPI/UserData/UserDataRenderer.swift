@@ -35,6 +35,8 @@ public struct UserDataRenderer {
   private let deliver: (UserDataMessage) -> Void
   /// Receives revocations, in log order with the messages.
   var revoke: (Revocation) -> Void = { _ in }
+  /// The messages up to this number are not rendered.
+  var skipped: EventNumber?
 
   private var stamp: Int64 = 0
   /// The `firstExecution` of the entry that is rendered next.
@@ -222,6 +224,7 @@ public struct UserDataRenderer {
   ) {
     var number = number
     number.ordinal += UInt32(extraEvents.count { $0 == account })
+    if let skipped, number <= skipped { return }
     for unit in units(account) {
       var json = JSONWriter(capacity: 768)
       json.object {

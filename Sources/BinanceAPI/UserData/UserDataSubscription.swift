@@ -25,6 +25,8 @@ public struct UserDataSubscription: Sendable {
   public var isClaimed: Bool { claim != nil }
   /// Whether the subscription is catching up from pages.
   public private(set) var isBehind: Bool
+  /// The size at which `nextPage` ends. It doubles with each page, so a client that does not read costs little.
+  private var pageBytes = pageBytesRange.lowerBound
 
   /// `after` is the last event that the client received; `nil` for new events only.
   public init(
@@ -52,7 +54,7 @@ public struct UserDataSubscription: Sendable {
   /// Switches to pages because this live event and possibly later ones will not arrive.
   public mutating func fallBehind(at number: EventNumber) {
     guard !isBehind else { return }
-    isBehind = true
+    (isBehind, pageBytes) = (true, Self.pageBytesRange.lowerBound)
     guard number > last else { return }
     // Step back by one event number, so that the next page begins with this event.
     last =
@@ -75,30 +77,36 @@ public struct UserDataSubscription: Sendable {
 
   /// The target number of events per page. A page has at least one stored row, so it may be longer.
   private static let pageEvents = 500
+  private static let pageBytesRange = 16 << 10...512 << 10
 
   /// Reads the next page, with one event per line. Pass the result to `take`.
   ///
   /// Run it on the publisher thread after a read index. A number beyond the log is then known to be
   /// invalid, whichever node the client used before.
   public var nextPage: @Sendable (ReadModel) -> Response {
-    let (account, unit) = (account, unit)
+    let (account, unit, pageBytes) = (account, unit, pageBytes)
     return readPage { entries, last, catalog in
-      var lines: [UInt8] = []
+      var (lines, cut) = ([UInt8](), EventNumber?.none)
       var renderer = UserDataRenderer(
-        catalog, units: { $0 == account ? [unit] : [] },
+        catalog, units: { $0 == account && cut == nil ? [unit] : [] },
         deliver: { event in
-          guard event.number > last else { return }
-          lines += event.json + [UInt8(ascii: "\n")]
+          lines += event.json
+          lines.append(UInt8(ascii: "\n"))
+          if lines.count >= pageBytes { cut = event.number }
         })
-      for entry in entries { renderer.render(entry) }
-      return lines
+      renderer.skipped = last
+      for entry in entries where cut == nil { renderer.render(entry) }
+      return (lines, cut)
     }
   }
 
   /// Like `nextPage`, in another format. `render` returns a line for each of the account's messages
-  /// whose number is greater than `last`.
+  /// whose number is greater than `last`, and the number of its last line if it has stopped early.
   package func readPage(
-    _ render: @escaping @Sendable ([EntryEvents], _ last: EventNumber, Catalog) -> [UInt8]
+    _ render:
+      @escaping @Sendable ([EntryEvents], _ last: EventNumber, Catalog) -> (
+        lines: [UInt8], cut: EventNumber?
+      )
   ) -> @Sendable (ReadModel) -> Response {
     let (account, last, claim) = (account, last, claim)
     return { model in
@@ -113,16 +121,16 @@ public struct UserDataSubscription: Sendable {
           from: start.index, ordinal: start.ordinal, of: account, limit: Self.pageEvents)
       else { return .error(.unexpected) }
       guard isKnown else { return .error(.eventReplaced(last)) }
-      let lines = render(entries, last, model.catalog)
+      let (lines, cut) = render(entries, last, model.catalog)
       // Stop at the end of the log, so that even an account active in every entry catches up.
       let isLast =
         entries.last.map { $0.index >= model.appliedIndex && $0.nextOrdinal == nil } ?? true
-      var response = Response(status: isLast ? 200 : 206, body: lines)
+      var response = Response(status: isLast && cut == nil ? 200 : 206, body: lines)
       let end =
         entries.last.map {
           EventNumber(index: $0.index, ordinal: $0.nextOrdinal.map { max($0, 1) - 1 } ?? .max)
         } ?? last
-      response.headers = [("Next", end.description)]
+      response.headers = [("Next", (cut ?? end).description)]
       return response
     }
   }
@@ -135,7 +143,14 @@ public struct UserDataSubscription: Sendable {
     last = max(last, next)
     claim = nil
     isBehind = page.status == 206
-    return page.body.split(separator: UInt8(ascii: "\n"))
+    pageBytes = min(2 * pageBytes, Self.pageBytesRange.upperBound)
+    // `split` would call a closure for each byte, which takes longer than sending the page.
+    var (lines, start, body) = ([ArraySlice<UInt8>](), 0, page.body)
+    for end in body.indices where body[end] == UInt8(ascii: "\n") {
+      lines.append(body[start..<end])
+      start = end + 1
+    }
+    return lines
   }
 
   /// A page could not be read, which ends the subscription.

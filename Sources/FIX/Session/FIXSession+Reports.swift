@@ -129,7 +129,7 @@ extension FIXSession {
     let (account, isNumbered) = (subscription.account, logon?.isNumbered == true)
     return checkingKey(
       subscription.readPage { entries, last, catalog in
-        ReportBatch.page(entries, of: account, after: last, isNumbered: isNumbered, catalog)
+        (ReportBatch.page(entries, of: account, after: last, isNumbered: isNumbered, catalog), nil)
       })
   }
 

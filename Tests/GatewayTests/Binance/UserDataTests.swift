@@ -242,10 +242,11 @@ import Testing
       var subscription = UserDataSubscription(
         account: AccountID(1001), permit: Self.permit, unit: .millisecond,
         after: EventMark(live[position]))
-      var replayed: [JSONValue] = []
+      var (replayed, bytesMax) = ([JSONValue](), 16 << 10)
       while subscription.isBehind {
         let page = try subscription.take(subscription.nextPage(venue.model))
-        #expect(page.count < 1_000)
+        #expect(page.count < 1_000 && page.dropLast().joined().count < bytesMax)
+        bytesMax *= 2
         replayed += try page.map { try JSONValue.parse(Array($0)) }
       }
       #expect(Self.fields(replayed, "sequence").elementsEqual(live.dropFirst(position + 1)))

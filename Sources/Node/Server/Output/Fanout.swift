@@ -67,6 +67,17 @@ final class Fanout {
     return true
   }
 
+  /// Keeps a subscription, but drops its waiting messages and skips all further ones until `resume`.
+  func pause(_ subscriber: Subscriber, _ key: TopicKey) {
+    guard unsubscribe(subscriber, from: key) else { return }
+    subscriber.cursors[key] = Cursor(subscriber, Topic())
+  }
+
+  /// Continues a paused subscription with the messages that are added from now on.
+  func resume(_ subscriber: Subscriber, _ key: TopicKey) {
+    if unsubscribe(subscriber, from: key) { subscribe(subscriber, to: key) }
+  }
+
   /// Sends a subscriber nothing more. It can still unsubscribe.
   func stop(_ subscriber: Subscriber) {
     guard subscriber.sink != nil else { return }
@@ -80,7 +91,7 @@ final class Fanout {
     let topic = cursor.topic
     topic.cursors[ObjectIdentifier(cursor)] = nil
     if cursor.isBehind { finish(cursor) }
-    if topic.cursors.isEmpty { topics[key] = nil }
+    if topic.cursors.isEmpty, topics[key] === topic { topics[key] = nil }
   }
 
   /// Moves a cursor that counts as behind to the end of its topic.

@@ -197,6 +197,8 @@ final class UserDataStreams {
     guard let listener = listeners[number], listener.subscription.isBehind, !listener.wantsPage
     else { return }
     listeners[number]?.wantsPage = true
+    // The pages cover all live events that precede the last of them.
+    connection.loop.fanout.pause(connection.subscriber, .stream(listener.subscription.streamKey))
     behind.append(number)
     requestPages(on: connection)
   }
@@ -231,6 +233,10 @@ final class UserDataStreams {
     do throws(UserDataSubscription.PageFailure) {
       let events = try listener.subscription.take(page)
       listeners[number] = listener
+      if !listener.subscription.isBehind {
+        connection.loop.fanout.resume(
+          connection.subscriber, .stream(listener.subscription.streamKey))
+      }
       // Pages are bounded, and the next one is requested only while the client keeps reading.
       for event in events { listener.send(event, on: connection) }
       connection.flushIfNeeded()
