@@ -137,7 +137,7 @@ def test_the_demo_runs_twice_and_survives_the_loss_of_a_node(run):
     until(30, "the book stands still", lambda: demo.depth(node=1)["lastUpdateId"] != before)
 
     assert demo.stop() in (0, 2, -signal.SIGINT)
-    assert not list(demo.folder.glob("node*.pid"))
+    assert not list(demo.folder.glob("node*.pid")), demo.text()
     with pytest.raises(Unanswered):
         demo.depth(node=2)
 

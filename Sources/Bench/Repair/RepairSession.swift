@@ -138,6 +138,8 @@ final class RepairSession {
       times.ready = monotonicSeconds() - start
       added = present
     }
+    // The new node still has the lowest priority.
+    try added?.waitUntilCaughtUp(seconds: 180)
     try added?.checkStateHashes()
     let log = readText("\(spawned.folder)/node\(spawned.nodes.count).log") ?? ""
     parts.append(
