@@ -8,13 +8,14 @@ import argparse
 import concurrent.futures
 import contextlib
 import json
+import multiprocessing
 import pathlib
 import statistics
 import sys
 import tempfile
-import threading
 import time
 from collections.abc import Callable, Iterator
+from multiprocessing.connection import Connection
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
@@ -22,40 +23,45 @@ import background
 import crowd
 from castle import Cluster, Customer
 from costly_queries import HistoryReader
-from costly_streams import Hoarder
+from costly_streams import Hoarder, Hoarders
 from costly_writes import PolicyChange, Writer
 
 SECONDS = 30
 QUERIES_PER_SECOND = 50
 CUSTOMERS: dict[str, Callable[[Cluster], Any]] = {
     "hoarder": lambda cluster: Hoarder(cluster, 10),
-    "hoarders": lambda cluster: Hoarder(cluster, 10, accounts=41),
+    "hoarders": lambda cluster: Hoarders(cluster, 10),
     "writer": lambda cluster: Writer(cluster, 10),
     "reader": lambda cluster: HistoryReader(cluster, 10),
     "policy": lambda cluster: PolicyChange(cluster, 10),
 }
 
 
+def query(customer: Customer, result: Connection) -> None:
+    """Asks the first node for a balance at a fixed rate, and sends the p99 from each query's scheduled time."""
+    start = time.monotonic()
+
+    def delay(number: int) -> float:
+        due = start + number / QUERIES_PER_SECOND
+        time.sleep(max(0, due - time.monotonic()))
+        customer.get("/api/v3/account", omitZeroBalances="true")
+        return time.monotonic() - due
+
+    with concurrent.futures.ThreadPoolExecutor(QUERIES_PER_SECOND) as pool:
+        delays = list(pool.map(delay, range(SECONDS * QUERIES_PER_SECOND)))
+    result.send(round(statistics.quantiles(delays, n=100)[-1] * 1000, 1))
+
+
 @contextlib.contextmanager
 def querying(customer: Customer, result: dict[str, Any]) -> Iterator[None]:
-    """Asks the first node for a balance at a fixed rate, and records the p99 from each query's scheduled time."""
-    stop = threading.Event()
-
-    def query() -> list[float]:
-        due, delays = time.monotonic(), []
-        while not stop.wait(max(0, due - time.monotonic())):
-            customer.get("/api/v3/account", omitZeroBalances="true")
-            delays.append(time.monotonic() - due)
-            due += 1 / QUERIES_PER_SECOND
-        return delays
-
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        delays = pool.submit(query)
-        try:
-            yield
-        finally:
-            stop.set()
-        result["queryP99ms"] = round(statistics.quantiles(delays.result(), n=100)[-1] * 1000, 1)
+    """Runs `query` in its own process, so that it does not wait for the costly customer's interpreter lock."""
+    receiver, sender = multiprocessing.Pipe(duplex=False)
+    process = multiprocessing.get_context("fork").Process(target=query, args=(customer, sender), daemon=True)
+    with sender:
+        process.start()
+    yield
+    result["queryP99ms"] = receiver.recv()
+    process.join()
 
 
 def phase(cluster: Cluster, other: Customer, harm: Callable[[int], dict[str, int]]) -> dict[str, Any]:
@@ -64,7 +70,7 @@ def phase(cluster: Cluster, other: Customer, harm: Callable[[int], dict[str, int
         watches, end = [background.MemoryWatch(cluster, node) for node in range(3)], time.monotonic() + SECONDS
         result.update(harm(SECONDS))
         time.sleep(max(0, end - time.monotonic()))
-    result["furtherMiB"] = max(watch.further_mib() for watch in watches)
+    result["furtherMiB"] = [watch.further_mib() for watch in watches]
     metrics = [cluster.metrics(node) for node in range(3)]
     result["stepMs"] = {
         name.split('"')[1]: round(max(one[name] for one in metrics) * 1000)

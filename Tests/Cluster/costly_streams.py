@@ -1,6 +1,6 @@
 """costly_streams: a customer who opens many user data streams, does not read them, and causes many events.
 
-The cluster needs no flags. The accounts have raised order limits, because prevented matches count against those.
+The cluster needs no flags.
 """
 
 import collections
@@ -38,7 +38,7 @@ def subscribe(link, customer):
 
 
 class Hoarder:
-    """Connects to the first node. With 41 `accounts`, none of the subscriptions exceeds an account's limit."""
+    """Connects to the first node. Its order limits are raised, because prevented matches count against those."""
 
     def __init__(self, cluster: Cluster, tenths: float, accounts: int = 1) -> None:
         self.cluster, self.connections = cluster, int(CONNECTIONS * tenths / 10)
@@ -61,8 +61,8 @@ class Hoarder:
                 codes[subscribe(link, self.accounts[number % len(self.accounts)]).get("error", {}).get("code")] += 1
             yield codes
 
-    def place_orders(self):
-        """Sends each account's 90 orders, of which none trades. Returns their number."""
+    def place_orders(self, batches=BATCHES):
+        """Sends batches of ten orders from each account, of which none trades. Returns the number accepted."""
         bid = crowd.limit("BUY", 1000, quantity="1", icebergQty="0.01")
         ask = crowd.limit("SELL", 1000, quantity=str(ICEBERGS), selfTradePreventionMode="DECREMENT")
 
@@ -71,14 +71,34 @@ class Hoarder:
                 {**order, "newClientOrderId": uuid.uuid4().hex, "newOrderRespType": "ACK"}
                 for order in [bid] * ICEBERGS + [ask]])
 
-        return sum(len(batch(account)) for account in self.accounts for _ in range(BATCHES))
+        return sum("orderId" in order for account in self.accounts for _ in range(batches) for order in batch(account))
+
+    def keep_ordering(self, end):
+        return self.place_orders()
 
     def run(self, seconds):
         end, before = time.monotonic() + seconds, self.cluster.metrics(0)["castle_output_cut_total"]
         with self.subscribed() as codes:
-            orders = self.place_orders()
+            orders = self.keep_ordering(end)
             time.sleep(max(0, end - time.monotonic()))
             cut = int(self.cluster.metrics(0)["castle_output_cut_total"] - before)
         return {
             "connections": self.connections, "subscriptions": codes[None], "refused": codes[-1034], "orders": orders,
             "cut": cut}
+
+
+class Hoarders(Hoarder):
+    """Has the default order limits, and enough accounts to keep all its subscriptions."""
+
+    def __init__(self, cluster: Cluster, tenths: float) -> None:
+        super().__init__(cluster, tenths, accounts=41)
+        for account in self.accounts:
+            cluster.admin("POST", f"/admin/v1/accounts/{account.name}/limits", {"per10Seconds": 100, "perDay": 200_000})
+
+    def keep_ordering(self, end):
+        """Sends the one batch that an account's limit allows, in each of its windows."""
+        orders = 0
+        while time.monotonic() < end:
+            orders += self.place_orders(1)
+            time.sleep(max(0, min(end - time.monotonic(), 10 - time.time() % 10)))
+        return orders
