@@ -97,7 +97,7 @@ struct Checklist {
       add(.warning, .tls, "Only local clients can reach \(nodes), without TLS.", tls)
     case .certificateExpired:
       add(
-        .danger, .tls, "The certificate of \(nodes) has expired.",
+        .danger, .tls, "A certificate in the chain of \(nodes) has expired.",
         "Replace the files `tls-certificate` and `tls-key`.")
     case .certificateRefused:
       add(
