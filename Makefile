@@ -25,7 +25,7 @@ help:
 	@echo "make manifests      regenerate deploy/kubernetes from the Helm chart"
 	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
 	@echo "make deb            build a Debian package, a standalone archive and checksums in dist/"
-	@echo "make bench          run the benchmarks, about 45 minutes; select with PARTS=\"load engine\""
+	@echo "make bench          run the benchmarks, about 50 minutes; select with PARTS=\"load engine\""
 	@echo "make sim            simulate clusters with injected faults (SEEDS=n or A..B, JOBS=n)"
 	@echo "make mutants        inject each known bug and check that it is detected"
 	@echo "make rules          remove each login or funds check and expect its test to fail (CASES=\"6 21\")"
