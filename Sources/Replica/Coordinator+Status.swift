@@ -136,7 +136,7 @@ extension Coordinator {
     if let disagreement = clockDisagreement(now), !clock.isGuessed {
       faults.append(
         "no majority of the voters' clocks agrees (\(disagreement)), so cluster time continues from"
-          + " the last agreed time: fix NTP before you restart a node")
+          + " the last agreed time: fix NTP or start the missing nodes, and restart no other")
     }
     if storeStalls { faults.append("the state store has stalled: check its disk") }
     if let halt = reason(.haltedApply) { faults.append(halt) }
