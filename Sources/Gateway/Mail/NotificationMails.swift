@@ -199,11 +199,10 @@ package struct NotificationMails: Sendable {
     try composer.quota.refresh(model)
     let recorded = try model.mailed()?.upTo ?? 0
     let isFirst = recorded == 0 && seen == nil
-    let start = isFirst ? try model.recordNumber(beforeLast: pageLength) : max(seen ?? 0, recorded)
+    let start =
+      isFirst ? try model.firstRecord(from: time - ageMaxAtFirst) - 1 : max(seen ?? 0, recorded)
     let records = try model.records(after: start, limit: pageLength)
-    let notices = try records.filter { !isFirst || $0.stamp > time - ageMaxAtFirst }.map {
-      (record: $0, mails: try composer.notices($0, model, at: time))
-    }
+    let notices = try records.map { (record: $0, mails: try composer.notices($0, model, at: time)) }
     return .page(
       notices, upTo: records.last?.number ?? start, recorded: recorded,
       behaviour: model.catalog.behaviour)

@@ -61,6 +61,17 @@ struct NotificationMailTests {
     for _ in 0..<times { try fixture.venue.administer(.users(.note(note))) }
   }
 
+  @Test mutating func `the first leader sends every warning of the last minute, and no older one`()
+    throws
+  {
+    fixture = try CustomerFixture(mails: true, version: Behaviour.newest)
+    _ = try fixture.customer("ada@example.com")
+    try warn("ada")
+    fixture.advance(61)
+    try warn("ada", times: 70)
+    #expect(try Leader(fixture).run().count == 70)
+  }
+
   @Test(arguments: [MailResult.deferred, .unavailable])
   func `warnings outlast four days of failures and a change of leader`(result: MailResult) throws {
     try warn("ada", times: 60)
