@@ -245,6 +245,8 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     listing.check_volume()
     assert connector.credited() < len(connector.reported)
     ok(cluster, "person", "level", "ada@example.com", "2")
+    # More than 25 waiting deposits are credited by the following entries.
+    until(30, "deposits still wait", lambda: connector.credited() >= len(connector.reported))
     assert connector.credited() == len(connector.reported)
     assert connector.owner.send("GET", "me")["passkeys"] == 1
     assert [is_accepted(cluster, links[name]) for name in ("kept", "replaced", "new")] == [True, False, True]
