@@ -20,7 +20,7 @@ private let second: Int64 = 1_000_000
   private final class Holder: OutputHolder {
     let isChosen = Atomic(false)
 
-    func close(ifStalledFor patience: Int64) { isChosen.store(true, ordering: .relaxed) }
+    func close(ifStalledFor timeout: Int64) { isChosen.store(true, ordering: .relaxed) }
   }
 
   /// Reports connections at second 10 and later, and returns which of them are chosen to be closed.

@@ -76,9 +76,7 @@ struct ActionRunner: Sendable {
       }
       let waiting = LoopState.Waiting.step(slot, resumeRead, failure: failure)
       guard let ticket = loop.issue(waiting) else {
-        // A read of the trading API gives the cause, where its `failure` would name none.
-        let isVague = failure.error?.code == ErrorCode.noLeader.code
-        return slot.send(isVague ? ServiceResponse.overloaded : failure)
+        return slot.send(failure.lacksCause ? ServiceResponse.overloaded : failure)
       }
       let query = Query(
         ticket: ticket, kind: .next(then), isLinearizable: linearizable,
@@ -166,6 +164,11 @@ struct ActionRunner: Sendable {
       loop.completeUnqueued(.response(query.ticket, ServiceResponse.overloaded))
     }
   }
+}
+
+extension Response {
+  /// Whether this is the trading API's general failure of a read, which a more specific error may replace.
+  var lacksCause: Bool { error?.code == ErrorCode.noLeader.code }
 }
 
 extension ResponseSlot {

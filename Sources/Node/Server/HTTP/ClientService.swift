@@ -222,7 +222,7 @@ final class ClientService: HTTPService {
   private static func whileCatchingUp(_ action: Action, _ rejection: Response) -> Action {
     var weight = 0
     switch action {
-    case .read(linearizable: false, _, _), .readState(linearizable: false, _, _, _): break
+    case _ where action.isPublicRead: break
     case .offload(.signature, let then, let failure):
       return .offload(.signature, then: { whileCatchingUp(then(), rejection) }, failure: failure)
     case .respond(let response) where response.status != 418 && response.status != 429:

@@ -339,9 +339,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case (.barrier(_, let retry), .barrier): retry()
     case (.submit(let resume), .response): resume(.overloaded)
     case (.step(_, let resume, _), .next(_, let action)): resume(action)
-    // A read of the trading API gives the cause, where its `failure` would name none.
-    case (.step(let slot, _, let failure), .response(_, let response))
-    where failure.error?.code == ErrorCode.noLeader.code: slot.send(response)
+    case (.step(let slot, _, let failure), .response(_, let response)) where failure.lacksCause:
+      slot.send(response)
     case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
     default: fail(continuation)
     }

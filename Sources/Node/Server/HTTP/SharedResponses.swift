@@ -88,7 +88,7 @@ final class SharedResponses: Sendable {
 
 extension Action {
   /// Whether the action reads market data, which needs no leader.
-  fileprivate var isPublicRead: Bool {
+  var isPublicRead: Bool {
     switch self {
     case .read(linearizable: false, _, _), .readState(linearizable: false, _, _, _): true
     default: false

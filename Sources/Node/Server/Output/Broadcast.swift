@@ -8,7 +8,7 @@ import Market
 import Schema
 import Synchronization
 
-/// What a connection can subscribe to.
+/// Identifies a topic to which a connection can subscribe.
 enum TopicKey: Hashable, Sendable {
   /// A market stream, or the user data of an account.
   case stream(StreamKey)

@@ -280,7 +280,7 @@ final class Fanout {
     topics.values.filter { $0.oldest?.isRecoverable == isRecoverable }
   }
 
-  /// Frees what nobody needs. If little room results, gives up the oldest eighth of the messages.
+  /// Frees the messages that all subscribers have. If the rest is still near `limit`, drops its oldest eighth.
   private func shrink(_ some: [Topic], _ limit: Int) {
     for topic in some { trim(topic) }
     guard some.reduce(0, { $0 + $1.footprint }) > limit / 16 * 15,

@@ -7,8 +7,8 @@ import Synchronization
 
 /// A connection that holds unsent output.
 protocol OutputHolder: AnyObject, Sendable {
-  /// Closes the connection if it still holds output, and its client has not read for `patience` microseconds.
-  func close(ifStalledFor patience: Int64)
+  /// Closes the connection if it still holds output, and its client has not read for `timeout` microseconds.
+  func close(ifStalledFor timeout: Int64)
 }
 
 /// Counts the output that waits in connections, in queues and in backlogs. Thread-safe.
@@ -111,16 +111,16 @@ final class OutputBudget: Sendable {
       state.scarceSince = isScarce ? state.scarceSince ?? now : nil
       return chosen
     }
-    for (holder, patience) in chosen { holder.close(ifStalledFor: patience) }
+    for (holder, timeout) in chosen { holder.close(ifStalledFor: timeout) }
   }
 
   /// A chosen connection no longer counts. If its client turns out to be reading, it reports its output again.
   private func choose(_ state: inout State, at now: Int64) -> [(any OutputHolder, Int64)] {
     var chosen: [(any OutputHolder, Int64)] = []
-    func take(_ entries: [Entry], patience: Int64) {
-      for (holder, holding) in entries where holding.stallTime(at: now) >= patience {
+    func take(_ entries: [Entry], timeout: Int64) {
+      for (holder, holding) in entries where holding.stallTime(at: now) >= timeout {
         state.set(nil, of: holder)
-        chosen.append((holder, patience))
+        chosen.append((holder, timeout))
       }
     }
     let excess = state.bytes + state.socketBytes + queuedBytes - Self.bytesMax
@@ -129,20 +129,20 @@ final class OutputBudget: Sendable {
       now >= state.nextSearch.time || state.bytes > max(most, state.nextSearch.bytes)
     else { return [] }
     // A full connection that has not stalled is spared, but the smaller ones do not pay for it.
-    take(state.fullest(excess) { $0.bytes + $0.socketBytes }, patience: Self.stallTime)
+    take(state.fullest(excess) { $0.bytes + $0.socketBytes }, timeout: Self.stallTime)
     let scarce = room(below: Self.scarceBytes)
     if state.bytes > scarce, let since = state.scarceSince, now - since >= Self.scarceTime {
       let fullest = state.fullest(state.bytes - scarce / 4 * 3) {
         $0.bytes > Self.readerShare ? $0.bytes : 0
       }
-      take(fullest, patience: 0)
+      take(fullest, timeout: 0)
     }
-    for patience in [Self.stallTime, Self.stallTime / 4, 0] {
-      let least = patience == 0 ? Self.readerShare : 0
+    for timeout in [Self.stallTime, Self.stallTime / 4, 0] {
+      let least = timeout == 0 ? Self.readerShare : 0
       let fullest = state.fullest(state.bytes - most) {
-        $0.stallTime(at: now) >= patience && $0.bytes > least ? $0.bytes : 0
+        $0.stallTime(at: now) >= timeout && $0.bytes > least ? $0.bytes : 0
       }
-      take(fullest, patience: patience)
+      take(fullest, timeout: timeout)
     }
     state.nextSearch = (now + Self.searchInterval, state.bytes + Self.searchGrowth)
     return chosen

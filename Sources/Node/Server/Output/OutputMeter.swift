@@ -38,7 +38,7 @@ final class OutputMeter: OutputHolder, @unchecked Sendable {  // loop-bound, exc
   private var isReported = false
   /// Whether the socket may have unsent bytes.
   private var isSocketUsed = false
-  /// Whether output waits for the socket. The owner is told when that output has been taken.
+  /// Whether output waits for the socket. `outputDrained` is called once the socket has accepted it.
   private(set) var isBlocked = false
 
   init(_ loop: LoopState) {
@@ -138,11 +138,11 @@ final class OutputMeter: OutputHolder, @unchecked Sendable {  // loop-bound, exc
 
   // MARK: Closing
 
-  func close(ifStalledFor patience: Int64) {
+  func close(ifStalledFor timeout: Int64) {
     work.post(.closings) { [self] _ in
       // The budget's figures may be a second old.
       measure(includesSocket: true)
-      if isReported, stallTime(at: SystemClock.monotonic()) >= patience { reset() }
+      if isReported, stallTime(at: SystemClock.monotonic()) >= timeout { reset() }
       return .done
     }
   }
