@@ -43,7 +43,7 @@ public enum Payer: Sendable {
   case account(AccountID)
   /// The payer of the preceding step. The two steps also share one limit on archive blocks.
   case sameQuery
-  /// Nobody, because the read does no work and the response to a write waits for it.
+  /// The read is not charged, because it does no work and the response to a write waits for it.
   case nobody
 }
 

@@ -37,7 +37,7 @@ package final class MailQuota: Sendable {
     }
   }
 
-  /// What is left of a share.
+  /// The remaining capacity of a share.
   package enum Level: Sendable {
     case plenty
     /// At least half is used.
@@ -128,7 +128,7 @@ package final class MailQuota: Sendable {
   private func level(of share: Share, _ state: State, at time: Int64) -> Level {
     let (hours, now, size) = (state.usage[share]?.hours ?? [:], time / Self.hour, size(of: share))
     let used = hours.reduce(0) { $0 + ($1.key > now - Int64(Self.window) ? $1.value : 0) }
-    // The last fifth is spread over the day, so that one burst does not shut everybody out until tomorrow.
+    // The last fifth is spread over the day, so that one burst does not block all requests for 24 hours.
     let isPaced =
       used >= size - size / 5 && hours[now, default: 0] >= max(1, size / 5 / Self.window)
     return used >= size || isPaced ? .exhausted : used >= size / 2 ? .scarce : .plenty

@@ -1,4 +1,4 @@
-// NotificationMailTests: what survives outages and changes of leader, and what one customer can cause.
+// NotificationMailTests: notifications across outages and changes of leader, and the limits per customer.
 
 import Schema
 import Testing
