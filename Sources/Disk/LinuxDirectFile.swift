@@ -54,18 +54,14 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
     precondition(offset % Self.block == 0, "the offset must be block-aligned")
     var bytes: [UInt8] = []
     bytes.reserveCapacity(count)
-    var code: Int32 = 0
     while bytes.count < count {
       let wanted = min(count - bytes.count, Self.bufferBytes)
       let whole = (wanted + Self.block - 1) / Self.block * Self.block
-      let got = source(descriptor, buffer.baseAddress, whole, off_t(offset + bytes.count))
-      if got < 0, errno == EINTR { continue }
-      // A device error proves nothing until it repeats.
-      let isRepeated = code != 0
-      code = got < 0 ? errno : 0
-      if StorageError.isBadBlock(code), !isRepeated { continue }
+      let start = offset + bytes.count
+      let got = retryingRead { source(descriptor, buffer.baseAddress, whole, off_t(start)) }
       guard got >= 0 else {
-        throw StorageError(path, unreadableAt: offset + bytes.count, code: code)
+        let code = errno
+        throw StorageError(path, unreadableAt: start, code: code)
       }
       bytes.append(contentsOf: buffer[..<min(got, wanted)])
       // A short read of complete blocks does not indicate the end of the file.

@@ -242,12 +242,10 @@ private final class LinuxFile: DiskFile {
     var code: Int32 = 0
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
       while filled < count, let base = buffer.baseAddress {
-        let n = pread(descriptor, base + filled, count - filled, off_t(offset + filled))
-        if n < 0, errno == EINTR { continue }
-        // A device error proves nothing until it repeats.
-        let isRepeated = code != 0
-        code = n < 0 ? errno : 0
-        if StorageError.isBadBlock(code), !isRepeated { continue }
+        let n = retryingRead {
+          pread(descriptor, base + filled, count - filled, off_t(offset + filled))
+        }
+        if n < 0 { code = errno }
         if n <= 0 { break }
         filled += n
       }
@@ -311,5 +309,18 @@ private final class LinuxLock: DiskLock {
     // A child process shares the lock until it calls exec, so closing alone may not release it.
     flock(descriptor, LOCK_UN)
     close(descriptor)
+  }
+}
+
+/// Repeats a read after a signal, and once after a device error, which proves nothing until it repeats. Returns the
+/// last result, with `errno` set if it is negative.
+func retryingRead(_ read: () -> Int) -> Int {
+  var hasFailed = false
+  while true {
+    let count = read()
+    if count >= 0 { return count }
+    if errno == EINTR { continue }
+    if hasFailed || !StorageError.isBadBlock(errno) { return count }
+    hasFailed = true
   }
 }
