@@ -1,8 +1,6 @@
 // Runs the steps that produce notification emails from the audit log, on the leader.
 //
-// Invariants: one step runs at a time, and only its first result counts, so a repeated read and a step that began
-// before a loss of leadership have no effect.
-// Not here: the steps and the recorded progress (Gateway's NotificationMails), sending (MailThread).
+// Not here: the steps and the recorded progress (Gateway's NotificationMails), running one (MailSteps).
 
 import Gateway
 import Schema
@@ -17,15 +15,14 @@ struct AuditMailer {
   private let loop: LoopState
   private let shared: NodeShared
   private var mails: NotificationMails
-  /// The number of the running step, or else of the next one.
-  private var number: UInt64 = 0
-  private var isRunning = false
+  private var steps: MailSteps<NotificationMails.Result>
   /// The cluster time of the next search for expiring API keys.
   private var nextScan: Int64 = 0
 
   init(_ composer: MailComposer, runner: ActionRunner, shared: NodeShared, loop: LoopState) {
     (self.composer, self.runner, self.shared, self.loop) = (composer, runner, shared, loop)
     mails = NotificationMails(composer)
+    steps = MailSteps(runner, on: loop, failure: .failed) { .trail($0, step: $1) }
   }
 
   /// Starts the next step, if one is due. `newest` is the number of the last audit record.
@@ -34,38 +31,24 @@ struct AuditMailer {
       nextScan = time + KeyReminderScan.interval
       runner.runInternally(KeyReminderScan.step(shared), on: loop) {}
     }
-    guard !isRunning, let step = mails.step(&outbox, newest: newest, at: time) else { return }
-    isRunning = true
-    let post: @Sendable (NotificationMails.Result) -> Action = {
-      [inbox = runner.queues.mail, number] in
-      inbox.post(.trail($0, step: number))
-      return .respond(Response(body: []))
+    guard !steps.isRunning, let step = mails.step(&outbox, newest: newest, at: time) else { return }
+    switch step {
+    case .read(let read): steps.read(read)
+    case .write(let command): steps.write(command, at: time, success: .written)
     }
-    let action: Action =
-      switch step {
-      case .read(let read):
-        .readState(
-          then: { post((try? read($0)) ?? .failed) }, failure: Response(status: 503, body: []))
-      case .write(let command):
-        .submit(Self.request(.users(command), at: time)) {
-          if case .reply(.done, _, _) = $0 { post(.written) } else { post(.failed) }
-        }
-      }
-    runner.runInternally(action, on: loop) { _ = post(.failed) }
   }
 
   /// Accepts the result of a step and queues its emails.
   mutating func receive(
     _ result: NotificationMails.Result, step: UInt64, into outbox: inout Outbox, at time: Int64
   ) {
-    guard isRunning, step == number else { return }
-    (isRunning, number) = (false, number + 1)
-    mails.receive(result, into: &outbox, at: time)
+    if steps.finish(step) { mails.receive(result, into: &outbox, at: time) }
   }
 
   /// Forgets the progress after a loss of leadership.
   mutating func reset() {
-    (mails, isRunning, number) = (NotificationMails(composer), false, number + 1)
+    mails = NotificationMails(composer)
+    steps.end()
   }
 
   /// Writes an audit record without waiting for the result.

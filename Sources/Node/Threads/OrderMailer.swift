@@ -1,8 +1,6 @@
 // Runs the steps that produce the emails about orders, on the leader.
 //
-// Invariants: one step runs at a time, and only its first result counts, so a repeated read and a step that began
-// before a loss of leadership have no effect.
-// Not here: the steps and their schedule (Gateway's OrderMails), sending (MailThread).
+// Not here: the steps and their schedule (Gateway's OrderMails), running one (MailSteps).
 
 import Gateway
 import Schema
@@ -10,16 +8,13 @@ import Schema
 /// Drives `OrderMails`. Confined to the mail thread.
 struct OrderMailer {
   private let composer: MailComposer
-  private let runner: ActionRunner
-  private let loop: LoopState
   private var mails: OrderMails
-  /// The number of the running step, or else of the next one.
-  private var number: UInt64 = 0
-  private var isRunning = false
+  private var steps: MailSteps<OrderMails.Result>
 
   init(_ composer: MailComposer, runner: ActionRunner, loop: LoopState) {
-    (self.composer, self.runner, self.loop) = (composer, runner, loop)
+    self.composer = composer
     mails = OrderMails(composer)
+    steps = MailSteps(runner, on: loop, failure: .failed) { .orders($0, step: $1) }
   }
 
   /// The number of emails that are not in the outbox yet.
@@ -27,36 +22,22 @@ struct OrderMailer {
 
   /// Starts the next step, if one is due.
   mutating func advance(_ outbox: Outbox, at time: Int64) {
-    guard !isRunning, let step = mails.step(at: time, hasUnsent: outbox.hasUntriedDigests) else {
-      return
+    guard !steps.isRunning, let step = mails.step(at: time, hasUnsent: outbox.hasUntriedDigests)
+    else { return }
+    switch step {
+    case .read(let read): steps.read(read)
+    case .record(let note): steps.write(.note(note), at: time, success: .recorded)
     }
-    isRunning = true
-    let post: @Sendable (OrderMails.Result) -> Action = { [inbox = runner.queues.mail, number] in
-      inbox.post(.orders($0, step: number))
-      return .respond(Response(body: []))
-    }
-    let action: Action =
-      switch step {
-      case .read(let read):
-        .readState(
-          then: { post((try? read($0)) ?? .failed) }, failure: Response(status: 503, body: []))
-      case .record(let note):
-        .submit(AuditMailer.request(.users(.note(note)), at: time)) {
-          if case .reply(.done, _, _) = $0 { post(.recorded) } else { post(.failed) }
-        }
-      }
-    runner.runInternally(action, on: loop) { _ = post(.failed) }
   }
 
   /// Accepts the result of a step and returns its emails.
   mutating func receive(_ result: OrderMails.Result, step: UInt64, at time: Int64) -> [Mail] {
-    guard isRunning, step == number else { return [] }
-    (isRunning, number) = (false, number + 1)
-    return mails.receive(result, at: time)
+    steps.finish(step) ? mails.receive(result, at: time) : []
   }
 
   /// Forgets the progress after a loss of leadership.
   mutating func reset() {
-    (mails, isRunning, number) = (OrderMails(composer), false, number + 1)
+    mails = OrderMails(composer)
+    steps.end()
   }
 }
