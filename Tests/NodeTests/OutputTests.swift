@@ -266,10 +266,11 @@ private struct SteppedLoop {
     #expect(paused.taken == later && reader.taken == [waiting.sequence] + skipped + later)
   }
 
-  @Test func `a held action runs between the earlier messages and the later ones`() {
+  @Test(arguments: [false, true])
+  func `a held action runs between the earlier messages and the later ones`(hasArrived: Bool) {
     let client = Client(loop, [.stream(account)])
     var sent = publish(Array(repeating: account, count: 100), bytes: 10_000)
-    loop.events.run()
+    if hasArrived { loop.events.run() }
     loop.state.fanout.afterPublished(to: client.subscriber) { client.taken.append(0) }
     sent += [0] + publish([account, account])
     loop.finish()

@@ -340,16 +340,21 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
     write(applied.rows, upTo: applied.lastIndex, since: since)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
-    let catalog = model.catalog
-    // A subscription that begins too late for a revocation in these events must find it in the catalog.
-    let old = changed ? shared.catalog.withLock { exchange(&$0, with: catalog) } : nil
-    streams.publish(applied.events, catalog)
+    publish(applied.events, changesCatalog: changed)
     shared.metrics.batches.add()
     shared.metrics.rowsStored.add(UInt64(applied.rows.count + marketRows.count))
-    if let old {
-      streams.publishStatuses(from: old, to: catalog)
-      reportHalts(in: applied.events, after: old)
-    }
+  }
+
+  private func publish(_ events: EventBatch, changesCatalog: Bool) {
+    let catalog = model.catalog
+    guard changesCatalog else { return streams.publish(events, catalog) }
+    // A subscription that begins too late for a revocation in these events must find it in the catalog.
+    streams.feed.isCatalogAhead.store(true, ordering: .sequentiallyConsistent)
+    let old = shared.catalog.withLock { exchange(&$0, with: catalog) }
+    streams.publish(events, catalog)
+    streams.feed.isCatalogAhead.store(false, ordering: .sequentiallyConsistent)
+    streams.publishStatuses(from: old, to: catalog)
+    reportHalts(in: events, after: old)
   }
 
   /// Logs and counts volatility halts, except for the past ones that a node applies while it catches up.

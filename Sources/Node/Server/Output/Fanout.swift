@@ -212,9 +212,12 @@ final class Fanout {
     if catchUp(subscriber) { action() } else { hold(for: subscriber, action) }
   }
 
-  /// Like `afterMessages`, and also after those that have reached the event loop but have not been added.
+  /// Like `afterMessages`, and also after those that the publisher has sent but that have not been added.
   func afterPublished(to subscriber: Subscriber, _ action: @escaping () -> Void) {
-    work.add(.published, each: [subscriber]) { [self] in afterMessages(of: $0, action) }
+    // Those messages may still be among the event loop's tasks.
+    loop.assumeIsolated().execute { [self] in
+      work.add(.published, each: [subscriber]) { [self] in afterMessages(of: $0, action) }
+    }
   }
 
   // MARK: Limits

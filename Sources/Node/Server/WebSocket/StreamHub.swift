@@ -20,6 +20,8 @@ final class StreamFeed: Sendable {
   /// The subscriptions of FIX sessions.
   let fix = FIXFeed()
   let seats = AccountSeats()
+  /// Whether the node's catalog reflects events that the publisher has not yet passed to the event loops.
+  let isCatalogAhead = Atomic(false)
   private let state = Mutex(State())
   private let subscriptions = Atomic<Int>(0)
   private let timed = Atomic<Int>(0)

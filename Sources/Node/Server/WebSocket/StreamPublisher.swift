@@ -8,7 +8,7 @@ import Schema
 
 /// Renders stream messages on the publisher thread and passes them to the event loops.
 struct StreamPublisher {
-  private let feed: StreamFeed
+  let feed: StreamFeed
   private let loops: [LoopState]
   private var renderer = StreamRenderer()
   private var interest = StreamInterest()

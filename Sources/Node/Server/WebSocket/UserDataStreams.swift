@@ -154,6 +154,10 @@ final class UserDataStreams {
   /// Revokes the permits that have ended by now, after the events that precede their end.
   private func revokeEndedInOrder(on connection: WebSocketConnection) {
     let (catalog, time) = (shared.catalog.withLock { $0 }, shared.clusterTime)
+    // The events before a revocation may still be on their way. The revocation itself follows them.
+    if connection.loop.streams.feed.isCatalogAhead.load(ordering: .sequentiallyConsistent) {
+      return
+    }
     let ended = listeners.values.flatMap(\.subscription.permits).filter {
       !$0.isValid(catalog, at: time)
     }
