@@ -23,12 +23,12 @@ def other(reader):
     return reader.cluster.customer("other", USDT=100)
 
 
-def at_once(reader, *arguments):
+def at_once(cluster, burst, *arguments):
     """Sends a burst while the node stands still, because it could answer the queries as fast as they are sent."""
-    process = reader.cluster.processes[0]
+    process = cluster.processes[0]
     process.send_signal(signal.SIGSTOP)
     try:
-        return reader.burst(*arguments)
+        return burst(*arguments)
     finally:
         process.send_signal(signal.SIGCONT)
 
@@ -45,7 +45,7 @@ def overtaken(cluster, ask):
 
 def test_other_clients_go_ahead_of_a_burst_within_the_weight_limit(reader, other):
     cluster = reader.cluster
-    with at_once(reader) as burst:
+    with at_once(cluster, reader.burst) as burst:
         wait_queued(cluster, QUERIES_PER_MINUTE // 2)
         assert overtaken(cluster, other.balances) > QUERIES_PER_MINUTE // 10
     assert burst.statuses == [200] * QUERIES_PER_MINUTE
@@ -54,7 +54,8 @@ def test_other_clients_go_ahead_of_a_burst_within_the_weight_limit(reader, other
 
 def test_an_account_gains_nothing_from_many_addresses(reader, other):
     cluster, count = reader.cluster, 250
-    with at_once(reader, count, tuple(f"127.0.4.{number}" for number in range(1, count + 1))) as burst:
+    addresses = tuple(f"127.0.4.{number}" for number in range(1, count + 1))
+    with at_once(cluster, reader.burst, count, addresses) as burst:
         wait_queued(cluster, count // 2)
         # With a share for each address, every one of these would wait for a whole round.
         assert overtaken(cluster, lambda: [other.balances() for _ in range(4)]) > count // 10
@@ -75,7 +76,7 @@ def test_anonymous_queries_delay_only_their_own_address(interface):
 
         if interface == "REST":
             target = "/api/v3/ticker?symbols=" + json.dumps(symbols, separators=(",", ":")).replace('"', "%22")
-            with Burst(port, [("127.0.0.1", target)] * count) as burst:
+            with at_once(cluster, Burst, port, [("127.0.0.1", target)] * count) as burst:
                 check()
             statuses = burst.statuses
         else:
