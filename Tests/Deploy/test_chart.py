@@ -6,6 +6,7 @@ Not here: installing it (Tests/Kubernetes).
 import json
 import re
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -349,3 +350,19 @@ def test_only_the_primary_region_runs_connectors_and_webhooks() -> None:
     assert "connectors.ltc" not in one(other, "ConfigMap", "castle-preflight")["data"]["preflight.json"]
     instance = one(other, "PodMonitor")["spec"]["podMetricsEndpoints"][0]["relabelings"][-1]
     assert (instance["targetLabel"], instance["replacement"]) == ("instance", "b/$1")
+
+
+def test_a_pod_appends_the_issuers_root_to_its_chain(tmp_path: Path) -> None:
+    mounted = tmp_path / "mounted"
+    mounted.mkdir()
+
+    def chain_after(name: str, text: str) -> list[str]:
+        (mounted / name).write_text(text)
+        script = "import pathlib, secret_files as s; s.COPIES = pathlib.Path('copies'); s.copy(pathlib.Path('mounted'))"
+        subprocess.run(
+            [sys.executable, "-B", "-c", script], cwd=tmp_path, env={"PYTHONPATH": str(CHART / "files")}, check=True)
+        return (tmp_path / "copies" / "tls.crt").read_text().split()
+
+    assert chain_after("tls.crt", "leaf") == ["leaf"]
+    assert chain_after("ca.crt", "root") == ["leaf", "root"]
+    assert chain_after("ca.crt", "next") == ["leaf", "next"]

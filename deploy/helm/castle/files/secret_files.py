@@ -34,6 +34,9 @@ def copy(source: Path = MOUNTED, skipping: Container[str] = ()) -> list[str]:
         if file.name.startswith(".") or file.name in skipping or not file.is_file():
             continue
         content, target = file.read_bytes(), COPIES / file.name
+        if file.name == "tls.crt" and (source / "ca.crt").is_file():
+            # A node can verify a private issuer's chain only with its root.
+            content += b"\n" + (source / "ca.crt").read_bytes()
         if not target.exists() or target.read_bytes() != content:
             changed.append(write(file.name, content).name)
     return changed
