@@ -197,15 +197,12 @@ struct NodePorts {
   }
 
   /// Returns the secrets that encrypt stored values. They are equal on all nodes and never part of
-  /// a snapshot. Without a cluster secret (loopback only), the keys derive from the genesis and
-  /// offer no protection.
+  /// a snapshot.
   private static func clusterSecrets(
     _ settings: NodeSettings, _ genesisHash: [UInt8], _ shared: NodeShared
   ) throws -> ClusterSecrets {
-    let known = settings.clusterSecrets
     let secrets = ClusterSecrets(
-      known.isEmpty ? [Array("castle: no cluster secret".utf8)] : known, next: settings.nextSecrets,
-      genesisHash: genesisHash
+      settings.encryptionSecrets, next: settings.nextSecrets, genesisHash: genesisHash
     ) {
       shared.catalog.withLock { $0.directory.secret }
     }

@@ -53,15 +53,13 @@ final class NodeProcess: Sendable {
     // Threads inherit the owner, so this precedes all that create files.
     try DataDirectory.adoptOwner(of: settings.dataDirectory)
     for warning in settings.warnings { log.warning("\(warning)") }
-    if let files = settings.certificate {
-      certificate = try CertificateReloader(files, log: log)
-    } else {
-      certificate = nil
-    }
     let accessFile = try settings.logs.accessLog.map { try AccessFile($0) }
     let connections = FileLimit.raise()
     let genesis = try ClusterGenesis.find(settings, log: log)
     var files = try NodeFiles.open(settings, genesis: genesis, log: log)
+    certificate = try settings.certificate.map {
+      try CertificateReloader($0, saved: SavedCertificate(settings), log: log)
+    }
     if let system = UnsuitableFileSystem(at: settings.dataDirectory) {
       log.warning("the data directory is on \(system); use ext4 or XFS")
     }

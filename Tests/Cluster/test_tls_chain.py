@@ -234,6 +234,66 @@ def test_health_and_the_checklist_report_a_near_expiry_and_a_rejected_renewal():
         expect()
 
 
+def restart(cluster):
+    cluster.kill(0)
+    cluster.serve(0)
+
+
+@pytest.mark.parametrize("fault", ["expired intermediate", "missing intermediate", "bad signature"])
+def test_a_restart_does_not_adopt_a_rejected_renewal(fault):
+    make, words = BAD[fault]
+    with node_with(below(ISSUER)) as cluster:
+        working = below(ISSUER)
+        assert "use the reloaded" in renew(cluster, working)
+        assert "stays in use" in renew(cluster, make())
+        for _ in range(2):
+            restart(cluster)
+            check_clients(cluster, working)
+            assert cluster.metrics(0)[REFUSED] == 1 and words in control(cluster, "health")[1]
+        saved = (cluster.folder / "node1" / "tls").read_bytes()
+        assert b"PRIVATE KEY" not in saved and working[0].der not in saved
+        cluster.kill(0)
+        install(cluster.folder, good := below(ISSUER))
+        cluster.serve(0)
+        check_clients(cluster, good)
+        assert cluster.metrics(0)[REFUSED] == 0
+
+
+@pytest.mark.parametrize("surplus", [
+    [], [Certificate("root", ca=True, key=ROOT.key, ends=-1)], [cross_signed(ROOT, "root")],
+], ids=["no root", "expired root", "expired cross-signed root"])
+def test_a_restart_keeps_the_root_that_only_an_earlier_chain_had(surplus):
+    with node_with([*below(ISSUER), ROOT]) as cluster:
+        working = [*below(ISSUER), *surplus]
+        assert "use the reloaded" in renew(cluster, working)
+        restart(cluster)
+        assert cluster.metrics(0)[REFUSED] == 0
+        assert "stays in use" in renew(cluster, below(issuer(Certificate("staging", ca=True))))
+        restart(cluster)
+        check_clients(cluster, working)
+
+
+def test_a_chain_that_is_not_valid_yet_at_a_restart_is_adopted_when_it_is():
+    working = below(ISSUER)
+    with node_with(working) as cluster:
+        cluster.kill(0)
+        install(cluster.folder, chain := below(issuer(begins=10 / DAY)))
+        cluster.serve(0)
+        until(60, "the chain is never adopted", lambda: served(cluster) == chain[0].der)
+        assert "stays in use" in cluster.log(0)
+
+
+@pytest.mark.parametrize("contents", [b"", b"\x00\x01\xff\xff\xff\xff", b"\x00\x01\x00\x00\x00\x20" + b"\x01" * 32])
+def test_a_damaged_copy_of_the_last_chain_is_replaced(contents):
+    working = below(ISSUER)
+    with node_with(working) as cluster:
+        (cluster.folder / "node1" / "tls").write_bytes(contents)
+        restart(cluster)
+        assert "stays in use" in renew(cluster, below(issuer(ends=-1)))
+        restart(cluster)
+        check_clients(cluster, working)
+
+
 def test_intermediates_are_sent_in_order():
     leaf, lower, upper = three_levels()
     with node_with([leaf, upper, lower]) as cluster:
@@ -270,6 +330,8 @@ def test_neither_a_start_nor_a_reload_hides_an_expired_upper_intermediate(tmp_pa
         assert cluster.metrics(0)[REFUSED] == 1
         renew(cluster, chain)
         until(30, "the reload drops the doubt", lambda: cluster.log(0).count("CN=upper, which has expired") == 2)
+        assert cluster.metrics(0)[REFUSED] == 1
+        restart(cluster)
         assert cluster.metrics(0)[REFUSED] == 1
         renew(cluster, three_levels())
         until(30, "the alert stays", lambda: cluster.metrics(0)[REFUSED] == 0)

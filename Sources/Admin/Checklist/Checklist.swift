@@ -102,7 +102,7 @@ struct Checklist {
     case .certificateRefused:
       add(
         .danger, .tls, "The TLS files of \(nodes) hold a chain or key that clients cannot use.",
-        "Follow the warning in `exctl health` before you restart such a node.")
+        "Follow the warning in `exctl health`.")
     case .certificateExpiring:
       add(
         .warning, .tls, "A certificate in the chain of \(nodes) expires within 14 days.",

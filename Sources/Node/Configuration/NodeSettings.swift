@@ -139,6 +139,11 @@ struct NodeSettings {
     try checkExposure()
   }
 
+  /// The secrets that encrypt stored values. Without a cluster secret (loopback only), they offer no protection.
+  var encryptionSecrets: [[UInt8]] {
+    clusterSecrets.isEmpty ? [Array("castle: no cluster secret".utf8)] : clusterSecrets
+  }
+
   /// The explicitly given settings, for display to operators. Secrets appear only as file names.
   var explicitSettings: [NodeSetting] {
     SettingName.allCases.compactMap { name in

@@ -2,9 +2,9 @@
 // restart.
 //
 // Invariants: new connections use the latest valid certificate and open ones keep theirs. A chain
-// that clients reject never replaces one that works, and never prevents a start, because the
-// cluster needs the vote.
-// Not here: loading and validation (ServerCertificate).
+// that clients reject never replaces one that works, even at a restart. It never prevents a start,
+// because the cluster needs the vote.
+// Not here: loading and validation (ServerCertificate), the copy for a restart (SavedCertificate).
 
 import Glibc
 import Logging
@@ -45,19 +45,22 @@ final class CertificateReloader: Sendable {
   private let queue = Inbox<Event>(capacity: 1)
   private let current: Mutex<ServerCertificate>
   private let lastObjection = Mutex<String?>(nil)
-  private let first: FileState
+  private let saved: SavedCertificate
+  /// The files at the start, and the time at which their chain becomes valid if that was still ahead.
+  private let first: (state: FileState, futureBegin: Int64?)
 
-  /// Loads the certificate and key. Blocking.
+  /// Loads the certificate and key, as a renewal of the saved ones. Blocking. The data directory must be open.
   ///
   /// - Throws: if they are unusable.
-  init(_ files: TLSFiles, log: Logger) throws(SettingError) {
-    self.files = files
-    self.log = log
+  init(_ files: TLSFiles, saved: SavedCertificate, log: Logger) throws(SettingError) {
+    (self.files, self.saved, self.log) = (files, saved, log)
     // Read the file status before loading, so that a concurrent change triggers a reload.
-    first = FileState(files)
-    let certificate = try ServerCertificate(files)
-    current = Mutex(certificate)
-    report(certificate)
+    let state = FileState(files)
+    let old = saved.read().flatMap { try? ServerCertificate($0, from: files) }
+    let new = try ServerCertificate(files, after: old?.workingChain)
+    first = (state, new.chain.futureBegin)
+    current = Mutex(old ?? new)
+    adopt(new)
   }
 
   /// The TLS context for new connections.
@@ -84,8 +87,7 @@ final class CertificateReloader: Sendable {
   /// Watches the files and reloads them when they change, until `stop` is called.
   func run() {
     var events: [Event] = []
-    var (loaded, last) = (first, first)
-    var retryAt = current.withLock { $0.chain.futureBegin }
+    var (loaded, last, retryAt) = (first.state, first.state, first.futureBegin)
     while true {
       queue.take(into: &events, until: SystemClock.monotonic() + Self.interval)
       if events.contains(.stop) { return }
@@ -110,23 +112,32 @@ final class CertificateReloader: Sendable {
 
   /// Loads the files. Returns the time at which their chain becomes valid, if that is still ahead.
   private func load() -> Int64? {
-    let old = current.withLock { $0.chain }
-    let working = old.problem == nil ? old : nil
     let new: ServerCertificate
-    do { new = try ServerCertificate(files, after: working) } catch {
+    do { new = try ServerCertificate(files, after: current.withLock { $0.workingChain }) } catch {
       refuse("\(error)")
       return nil
     }
-    let isWorse = new.chain.problem != nil || new.chain.doubt != old.doubt
-    if let objection = new.objection, isWorse, working != nil, Self.now < old.end {
-      refuse(objection)
-    } else {
-      current.withLock { $0 = new }
+    if adopt(new) {
       let end = X509Certificate.day(new.chain.end)
       log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
-      report(new)
     }
     return new.chain.futureBegin
+  }
+
+  /// Serves and saves a certificate, unless it is worse than one that still works. Returns whether it did.
+  @discardableResult private func adopt(_ new: ServerCertificate) -> Bool {
+    if let objection = new.objection, let old = current.withLock({ $0.workingChain }),
+      Self.now < old.end, new.chain.problem != nil || new.chain.doubt != old.doubt
+    {
+      refuse(objection)
+      return false
+    }
+    current.withLock { $0 = new }
+    report(new)
+    do { try saved.write(new.pair) } catch {
+      log.warning("\(error); after a restart, the node cannot return to this TLS certificate")
+    }
+    return true
   }
 
   private func refuse(_ reason: String) {

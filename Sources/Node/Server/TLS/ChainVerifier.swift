@@ -29,6 +29,13 @@ final class X509Certificate: Equatable, @unchecked Sendable {  // never changed 
     X509_cmp(a.handle, b.handle) == 0
   }
 
+  var der: [UInt8] {
+    [UInt8](unsafeUninitializedCapacity: Int(max(0, i2d_X509(handle, nil)))) { buffer, count in
+      var end = buffer.baseAddress
+      count = buffer.isEmpty ? 0 : Int(max(0, i2d_X509(handle, &end)))
+    }
+  }
+
   var subject: String { Self.text(X509_get_subject_name(handle)) }
   var issuer: String { Self.text(X509_get_issuer_name(handle)) }
   /// The validity period, in seconds since 1970.
