@@ -57,8 +57,9 @@ final class NodeProcess: Sendable {
     let connections = FileLimit.raise()
     let genesis = try ClusterGenesis.find(settings, log: log)
     var files = try NodeFiles.open(settings, genesis: genesis, log: log)
+    let saved = SavedCertificate(settings)
     certificate = try settings.certificate.map {
-      try CertificateReloader($0, saved: SavedCertificate(settings), log: log)
+      try CertificateReloader($0, saved: saved, log: log)
     }
     if let system = UnsuitableFileSystem(at: settings.dataDirectory) {
       log.warning("the data directory is on \(system); use ext4 or XFS")
@@ -94,6 +95,8 @@ final class NodeProcess: Sendable {
     ports = try NodePorts.open(
       settings, genesis: genesis, files: files, group: group, loops: loops, shared: shared,
       queues: queues, connections: connections, certificate: certificate)
+    // A start that fails, as with a retired cluster secret, must leave the saved pair as it is.
+    if let certificate { certificate.save() } else { try saved.remove() }
     // Record the boot only now, so that repeated failures to bind do not fill the boot history. No
     // peer has heard from this node yet.
     try files.boots.begin()

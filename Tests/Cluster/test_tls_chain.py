@@ -15,6 +15,7 @@ from castle import BUILD, Cluster, until
 from certificates import DAY, Certificate, install, pem
 from test_exctl import DONE, exctl
 from test_handover import Crowd
+from test_secret import new_secret
 
 ROOT, OTHER_ROOT, PUBLIC_ROOT = (Certificate(name, ca=True, ends=3000) for name in ("root", "other", "public"))
 RETIRED_ROOT = Certificate("retired", ca=True, ends=-1)
@@ -78,9 +79,9 @@ def served(cluster):
             return link.getpeercert(binary_form=True)
 
 
-def control(cluster, command):
+def control(cluster, *command):
     url = f"https://127.0.0.1:{cluster.admin_ports[0]}"
-    return exctl(cluster, command, "--ca", str(cluster.folder / "roots.pem"), urls=url)
+    return exctl(cluster, *command, "--ca", str(cluster.folder / "roots.pem"), urls=url)
 
 
 def check_clients(cluster, chain):
@@ -234,9 +235,16 @@ def test_health_and_the_checklist_report_a_near_expiry_and_a_rejected_renewal():
         expect()
 
 
-def restart(cluster):
+def restart(cluster, **changes):
     cluster.kill(0)
-    cluster.serve(0)
+    cluster.serve(0, **changes)
+
+
+def config_check(cluster):
+    (cluster.folder / "empty.conf").touch()
+    return subprocess.run(
+        [BUILD / "exnode", "config", "check", cluster.folder / "empty.conf", *cluster.arguments(0)[1:]],
+        capture_output=True, text=True, env={"PATH": os.environ["PATH"]}, check=True).stdout
 
 
 @pytest.mark.parametrize("fault", ["expired intermediate", "missing intermediate", "bad signature"])
@@ -257,6 +265,60 @@ def test_a_restart_does_not_adopt_a_rejected_renewal(fault):
         cluster.serve(0)
         check_clients(cluster, good)
         assert cluster.metrics(0)[REFUSED] == 0
+
+
+@pytest.mark.parametrize(("spoil", "words"), [
+    (lambda file: file.write_bytes(file.read_bytes()[:-200]), "is incomplete"),
+    (lambda file: file.write_bytes(pem(below(ISSUER))), "does not belong"),
+    (lambda file: file.unlink(), "No such file"),
+    (lambda file: install(file.parent, below(ISSUER)[:1]), "lacks its issuer"),
+], ids=["truncated", "another key", "deleted", "missing intermediate"])
+def test_a_node_that_crashes_during_a_renewal_starts_with_the_old_pair(spoil, words):
+    working = below(ISSUER)
+    with node_with(working) as cluster:
+        cluster.kill(0)
+        spoil(cluster.folder / "tls.pem")
+        assert re.search(f"warning: .*{words}.*stays in use", config_check(cluster))
+        cluster.serve(0)
+        check_clients(cluster, working)
+        assert cluster.metrics(0)[REFUSED] == 1
+        install(cluster.folder, good := below(ISSUER))
+        until(30, "the repaired pair is not used", lambda: served(cluster) == good[0].der)
+
+
+def test_a_rejection_says_that_the_old_pair_has_expired_too():
+    with node_with(below(ISSUER)) as cluster:
+        assert "use the reloaded" in renew(cluster, below(ISSUER, ends=15 / DAY))
+        cluster.kill(0)
+        (cluster.folder / "tls.pem").unlink()
+        until(60, "the expiry is hidden", lambda: re.search("stays in use, but it .*expired", config_check(cluster)), 1)
+
+
+def test_the_old_pair_outlasts_a_rotation_of_the_secret_and_a_start_with_the_retired_one():
+    working = below(ISSUER)
+    with node_with(working) as cluster:
+        assert "stays in use" in renew(cluster, below(issuer(ends=-1)))
+        new = new_secret(cluster)
+        restart(cluster, **{"--next-secret-file": new})
+        assert control(cluster, "key", "reseal")[0] == DONE
+        restart(cluster, **{"--cluster-secret-file": new})
+        check_clients(cluster, working)
+        cluster.kill(0, signal.SIGTERM)
+        # Without the old pair, the node cannot see what this chain lacks.
+        install(cluster.folder, below(ISSUER)[:1])
+        cluster.start(0)
+        assert cluster.processes[0].wait(timeout=30) != 0
+        cluster.serve(0, **{"--cluster-secret-file": new})
+        check_clients(cluster, working)
+
+
+def test_a_start_without_tls_deletes_the_old_pair():
+    with node_with(below(ISSUER)) as cluster:
+        saved = cluster.folder / "node1" / "tls"
+        assert saved.exists()
+        cluster.extra, cluster.tls = [], None
+        restart(cluster)
+        assert not saved.exists()
 
 
 @pytest.mark.parametrize("surplus", [
@@ -342,11 +404,7 @@ def test_a_node_with_a_bad_chain_starts_reports_it_and_takes_a_good_one():
     cluster = node_with(chain)
     verifying, cluster.tls = cluster.tls, trusting([ROOT])
     cluster.tls.check_hostname, cluster.tls.verify_mode = False, ssl.CERT_NONE
-    (cluster.folder / "empty.conf").touch()
-    check = subprocess.run(
-        [BUILD / "exnode", "config", "check", cluster.folder / "empty.conf", *cluster.arguments(0)[1:]],
-        capture_output=True, text=True, env={"PATH": os.environ["PATH"]})
-    assert check.returncode == 0 and re.search("warning: .*next issuer, which expired", check.stdout), check.stdout
+    assert re.search("warning: .*next issuer, which expired", config_check(cluster))
     with cluster:
         assert "next issuer, which expired" in cluster.log(0)
         metrics = cluster.metrics(0)

@@ -42,7 +42,7 @@ struct StartupCheck {
           message, in: isGiven ? listener.setting : other.setting,
           related: [listener.setting, other.setting]))
     }
-    if let tls = settings.certificate { check(.tlsCertificate) { _ = try ServerCertificate(tls) } }
+    check(.tlsCertificate) { _ = try certificate() }
     if let path = settings.logs.accessLog { check(.accessLog) { try Self.checkAccessLog(path) } }
     // The genesis is used only for a new directory. A partial file may leave the directory to the command line.
     var needsGenesis = settings.genesisFile != nil
@@ -56,15 +56,18 @@ struct StartupCheck {
     return found
   }
 
-  /// Listen addresses that this machine does not have at present, and a certificate chain that clients reject. These
+  /// Listen addresses that this machine does not have at present, and TLS files that the node or clients reject. These
   /// are not errors, because systemd never retries a unit whose configuration check has failed. An address can appear
   /// later during boot, and a node with a bad chain still votes.
   var warnings: [String] {
-    let objection = settings.certificate.flatMap { try? ServerCertificate($0).objection }
-    return [objection].compactMap { $0 }
+    [try? certificate()?.objection].compactMap { $0 }
       + listeners.filter { !$0.isLocal }.map {
         "--\($0.setting.rawValue) \($0.address): this machine has no such address, so the node cannot listen there"
       }
+  }
+
+  private func certificate() throws -> CertificateChoice? {
+    try settings.certificate.map { try CertificateChoice($0, saved: SavedCertificate(settings)) }
   }
 
   private var listeners: [Listener] {

@@ -3,7 +3,7 @@
 // The node cannot know which roots its clients trust. It assumes the system's roots, a self-signed certificate in the
 // file, and the root that the previous chain led to. Any other chain is taken to be signed by a private root that is
 // not in the file, unless the previous chain led to a known root. Its last signature then cannot be checked.
-// Not here: libcrypto (ChainVerifier), the files (ServerCertificate), acting on a problem (CertificateReloader).
+// Not here: libcrypto (ChainVerifier), the files (ServerCertificate), acting on a problem (CertificateChoice).
 
 /// A checked certificate chain.
 struct CertificateChain: Sendable {

@@ -4,7 +4,7 @@
 // Invariants: new connections use the latest valid certificate and open ones keep theirs. A chain
 // that clients reject never replaces one that works, even at a restart. It never prevents a start,
 // because the cluster needs the vote.
-// Not here: loading and validation (ServerCertificate), the copy for a restart (SavedCertificate).
+// Not here: which certificate to serve (CertificateChoice), the copy for a restart (SavedCertificate).
 
 import Glibc
 import Logging
@@ -43,32 +43,30 @@ final class CertificateReloader: Sendable {
   private let files: TLSFiles
   private let log: Logger
   private let queue = Inbox<Event>(capacity: 1)
-  private let current: Mutex<ServerCertificate>
-  private let lastObjection = Mutex<String?>(nil)
+  private let current: Mutex<CertificateChoice>
   private let saved: SavedCertificate
-  /// The files at the start, and the time at which their chain becomes valid if that was still ahead.
-  private let first: (state: FileState, futureBegin: Int64?)
+  /// The files at the start.
+  private let first: FileState
 
-  /// Loads the certificate and key, as a renewal of the saved ones. Blocking. The data directory must be open.
+  /// Loads the certificate and key, as a renewal of the saved ones. Blocking.
   ///
-  /// - Throws: if they are unusable.
+  /// - Throws: if they are unusable and no pair is saved.
   init(_ files: TLSFiles, saved: SavedCertificate, log: Logger) throws(SettingError) {
     (self.files, self.saved, self.log) = (files, saved, log)
     // Read the file status before loading, so that a concurrent change triggers a reload.
-    let state = FileState(files)
-    let old = saved.read().flatMap { try? ServerCertificate($0, from: files) }
-    let new = try ServerCertificate(files, after: old?.workingChain)
-    first = (state, new.chain.futureBegin)
-    current = Mutex(old ?? new)
-    adopt(new)
+    first = FileState(files)
+    let choice = try CertificateChoice(files, saved: saved)
+    current = Mutex(choice)
+    report(choice)
   }
 
+  private var choice: CertificateChoice { current.withLock { $0 } }
   /// The TLS context for new connections.
-  var context: NIOSSLContext { current.withLock { $0.context } }
+  var context: NIOSSLContext { choice.certificate.context }
   /// When the first certificate that clients need expires, in seconds since 1970.
-  var end: Int64 { current.withLock { $0.chain.end } }
+  var end: Int64 { choice.certificate.chain.end }
   /// Why clients cannot use the chain or key in the files, or may reject it.
-  var objection: String? { lastObjection.withLock { $0 } }
+  var objection: String? { choice.objection }
   /// Whether the chain is still valid, but needs a renewal.
   var expiresSoon: Bool { (0...Self.renewalTime).contains(end - Self.now) }
 
@@ -87,7 +85,7 @@ final class CertificateReloader: Sendable {
   /// Watches the files and reloads them when they change, until `stop` is called.
   func run() {
     var events: [Event] = []
-    var (loaded, last, retryAt) = (first.state, first.state, first.futureBegin)
+    var (loaded, last) = (first, first)
     while true {
       queue.take(into: &events, until: SystemClock.monotonic() + Self.interval)
       if events.contains(.stop) { return }
@@ -96,9 +94,9 @@ final class CertificateReloader: Sendable {
       let seen = FileState(files)
       // The two files are rarely replaced atomically, so wait until both are stable for one
       // interval.
-      if isRequested || seen == last && (seen != loaded || Self.now >= retryAt ?? .max) {
+      if isRequested || seen == last && (seen != loaded || Self.now >= choice.futureBegin ?? .max) {
         loaded = seen
-        retryAt = load()
+        load()
       }
       last = seen
     }
@@ -110,47 +108,31 @@ final class CertificateReloader: Sendable {
   /// Ends `run`.
   func stop() { queue.post(.stop) }
 
-  /// Loads the files. Returns the time at which their chain becomes valid, if that is still ahead.
-  private func load() -> Int64? {
-    let new: ServerCertificate
-    do { new = try ServerCertificate(files, after: current.withLock { $0.workingChain }) } catch {
-      refuse("\(error)")
-      return nil
-    }
-    if adopt(new) {
-      let end = X509Certificate.day(new.chain.end)
-      log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
-    }
-    return new.chain.futureBegin
-  }
-
-  /// Serves and saves a certificate, unless it is worse than one that still works. Returns whether it did.
-  @discardableResult private func adopt(_ new: ServerCertificate) -> Bool {
-    if let objection = new.objection, let old = current.withLock({ $0.workingChain }),
-      Self.now < old.end, new.chain.problem != nil || new.chain.doubt != old.doubt
-    {
-      refuse(objection)
-      return false
-    }
-    current.withLock { $0 = new }
-    report(new)
-    do { try saved.write(new.pair) } catch {
+  /// Saves the pair in use, if it works. A start saves even an old pair, to encrypt it with a new cluster secret.
+  func save() {
+    let certificate = choice.certificate
+    guard certificate.workingChain != nil else { return }
+    do { try saved.write(certificate.pair) } catch {
       log.warning("\(error); after a restart, the node cannot return to this TLS certificate")
     }
-    return true
   }
 
-  private func refuse(_ reason: String) {
-    let text = "\(reason); the previous TLS certificate stays in use"
-    lastObjection.withLock { $0 = text }
-    log.error("\(text)")
+  private func load() {
+    let next = CertificateChoice(files, after: choice.certificate)
+    current.withLock { $0 = next }
+    report(next)
+    guard next.refusal == nil else { return }
+    save()
+    log.notice(
+      "new connections use the reloaded TLS certificate, which expires on \(X509Certificate.day(end))"
+    )
   }
 
-  /// Reports on a certificate that is now in use.
-  private func report(_ certificate: ServerCertificate) {
-    lastObjection.withLock { $0 = certificate.objection }
-    guard let objection = certificate.objection else { return }
-    if certificate.chain.problem != nil {
+  private func report(_ choice: CertificateChoice) {
+    guard let objection = choice.objection else { return }
+    if choice.refusal != nil {
+      log.error("\(objection)")
+    } else if choice.certificate.chain.problem != nil {
       log.error("\(objection); until then, clients will reject it")
     } else {
       log.warning("\(objection)")

@@ -3,10 +3,11 @@
 //   DIR/tls   version u16, then one blob32 per secret: a SecretBox with blob32s of the key and each certificate
 //
 // Invariant: the key is encrypted with each of the node's secrets, so it opens on either side of a rotation.
-// Not here: choosing between this pair and the files (CertificateReloader).
+// Not here: choosing between this pair and the files (CertificateChoice).
 
 import Disk
 import Gateway
+import Glibc
 import Wire
 
 /// The file `tls` in the data directory.
@@ -47,5 +48,10 @@ struct SavedCertificate: Sendable {
     file.u16(Self.version)
     for box in boxes { file.blob32(box.seal(plain.bytes)) }
     try LinuxDisk().replace(path, with: file.bytes)
+  }
+
+  /// Deletes the file, so that a retired key is not served again.
+  func remove() throws(StorageError) {
+    if access(path, F_OK) == 0 { try LinuxDisk().removeDurably(path) }
   }
 }

@@ -89,7 +89,8 @@ struct ServerCertificate: Sendable {
     let text = try SmallFile.readText(path, what: "TLS certificate")
     let all = (try? NIOSSLCertificate.fromPEMBytes(text.bytes)) ?? []
     guard !all.isEmpty else {
-      throw SettingError("the TLS certificate \(path) contains no certificate in PEM format")
+      throw SettingError(
+        "the TLS certificate \(path) is incomplete or contains no certificate in PEM format")
     }
     do { return try all.map { try $0.toDERBytes() } } catch { throw malformed(path) }
   }
