@@ -138,16 +138,26 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case takerOvertakes
   /// A waiting request is not stored.
   case deferralUnstored
-  /// A stop-market order on a protected market gets no limit.
+  /// A stop-market order gets no limit.
   case stopUnbounded
-  /// An order that does not join the call starts a halt.
-  case haltWithoutOrder
-  /// Takers can trade within twice the volatility band.
-  case bandTooWide
-  /// The anchor does not follow the quotes.
-  case quotesIgnored
+  /// A market order gets no limit.
+  case marketUnbounded
+  /// The last price alone triggers stops.
+  case markIgnored
+  /// The remainder of a stop-market order enters the book.
+  case stopRests
+  /// A new quote does not trade with an unfilled stop.
+  case stopForgotten
+  /// A new stop does not wait behind waiting takers.
+  case stopOvertakes
+  /// The cancels of a request wait together with its orders.
+  case cancelsWait
   /// A pending stop expires if the other leg of its pair fails.
   case pairFailsTogether
-  /// A tiny fill that completes a BUY order rounds down.
-  case dustRoundsDown
+  /// A fill's quote amount rounds down, whoever the taker is.
+  case amountRoundsDown
+  /// Every tiny resting order gains from rounding.
+  case dustUnrepaid
+  /// The commission of each fill rounds down.
+  case feeRoundsDown
 }

@@ -105,8 +105,7 @@ public struct Exchange: ~Copyable {
   package mutating func apply(
     inEntry request: Request, stamp: Int64, _ events: inout EventBatch, reply: inout PackedBytes
   ) {
-    events.claim()
-    (activationsRun, work.matches) = (0, 0)
+    beginCommand(&events)
     do {
       try dispatch(request, stamp, &events, &reply)
     } catch {
@@ -121,8 +120,7 @@ public struct Exchange: ~Copyable {
     _ batch: borrowing RequestBatch, at position: Int, stamp: Int64, _ events: inout EventBatch,
     reply: inout PackedBytes
   ) {
-    events.claim()
-    (activationsRun, work.matches) = (0, 0)
+    beginCommand(&events)
     let item = batch.items[position]
     let key = item.header.key
     let index = Int(item.index)
@@ -154,8 +152,12 @@ public struct Exchange: ~Copyable {
   {
     var bytes = PackedBytes()
     apply(inEntry: request, stamp: stamp, &events, reply: &bytes)
+    return Self.decoded(bytes[0..<bytes.count], at: stamp)
+  }
+
+  static func decoded(_ reply: [UInt8], at stamp: Int64) -> Reply {
     do throws(WireError) {
-      return try ReplyCodec.decode(bytes[0..<bytes.count], at: stamp)
+      return try ReplyCodec.decode(reply, at: stamp)
     } catch {
       preconditionFailure("cannot decode the engine's own reply: \(error)")
     }
@@ -195,7 +197,7 @@ public struct Exchange: ~Copyable {
     _ events: inout EventBatch, _ reply: inout PackedBytes
   ) throws(Rejection) {
     let account = try unlockedTrader(key, for: order.account, at: stamp)
-    finishActivations(order.symbol, stamp, &events)
+    beginOrder(on: order.symbol, stamp, &events)
     var view = OrderView.blank
     let placed = try place(order, fingerprint, account, stamp, &events, into: &view)
     ReplyCodec.pack(
@@ -233,14 +235,14 @@ public struct Exchange: ~Copyable {
     switch command {
     case .cancelReplace(let replace):
       let account = try unlockedTrader(key, for: replace.cancel.account, at: stamp)
-      finishActivations(replace.order.symbol, stamp, &events)
+      beginOrder(on: replace.order.symbol, stamp, &events)
       return try self.replace(replace, account, stamp, &events)
     case .amendOrder(let amend):
       let account = try unlockedTrader(key, for: amend.account, at: stamp)
       return .amended(try self.amend(amend, account, stamp, &events))
     case .placeOrderList(let list):
       let account = try unlockedTrader(key, for: list.account, at: stamp)
-      finishActivations(list.symbol, stamp, &events)
+      beginOrder(on: list.symbol, stamp, &events)
       return .listPlaced(try place(list, account, stamp, &events))
     case .cancelOrderList(let cancel):
       let account = try canceller(key, for: cancel.account, at: stamp)

@@ -10,9 +10,8 @@ extension ReadModel: CurrentValues {
   package func currentFeeSchedule() throws -> FeeSchedule { try feeSchedule() }
   package func currentAsset(_ id: AssetID) -> AssetInfo? { catalog.asset(id) }
   package func currentSymbol(_ id: SymbolID) -> SymbolInfo? { catalog.symbol(id) }
-  package func currentAnchor(_ id: SymbolID) throws -> Int64 {
-    try catalog.symbol(id).flatMap(anchorPrice) ?? 0
-  }
+  /// No API shows an anchor.
+  package func currentAnchor(_ id: SymbolID) -> Int64 { 0 }
   package func currentAccount(_ id: AccountID) -> AccountInfo? { catalog.directory.account(id) }
   package func currentUser(_ id: UserID) -> User? { catalog.directory.user(id) }
   package func currentNetworks() -> [Network] { catalog.networks }

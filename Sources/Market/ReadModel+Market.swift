@@ -121,8 +121,7 @@ extension ReadModel {
       low: total.low, last: traded ? total.close : before,
       lastQuantity: traded ? market.recent.last?.quantity ?? 0 : 0, previousClose: before,
       volume: total.volume, quoteVolume: total.quoteVolume,
-      weightedAverage: Market.averagePrice(
-        quote: total.quoteVolume, volume: total.volume, baseScale: scale),
+      weightedAverage: total.averagePrice(baseScale: scale),
       firstTrade: total.firstTrade, lastTrade: total.lastTrade, count: total.count, bid: top.bid,
       ask: top.ask)
   }

@@ -23,21 +23,6 @@ extension ReadModel {
     )
   }
 
-  /// Returns the anchor of a protected symbol, or `nil` if it has none.
-  public func anchorPrice(_ symbol: SymbolInfo) throws -> Int64? {
-    guard symbol.filters.rules.volatilityBand > 0,
-      let row = try rows.row(EngineRows.anchorKey(symbol.id)),
-      case let price = try EngineRows.decodeAnchor(value: row).price, price > 0
-    else { return nil }
-    return price
-  }
-
-  /// Returns the price that the symbol's bands surround: its anchor, or else its reference price.
-  public func bandPrice(_ symbol: SymbolInfo, now: Int64) throws -> ReferencePrice {
-    try anchorPrice(symbol).map { ReferencePrice(price: $0, time: max(now, stamp)) }
-      ?? referencePrice(symbol, now: now)
-  }
-
   /// Returns the volume-weighted average price of the last `count` minutes, or the last price if they had no trade.
   /// Trades before an auction or a relisting do not count.
   func average(_ symbol: SymbolInfo, minutes count: Int, at time: Int64) -> Int64? {
@@ -59,9 +44,6 @@ extension ReadModel {
         rows, symbol.id, .second1, from: minute.openTime, upTo: end)
       for second in seconds ?? [] where second.lastTrade >= first { total.add(second) }
     }
-    let average = Market.averagePrice(
-      quote: total.quoteVolume, volume: total.volume, baseScale: catalog.baseScale(symbol))
-    // Tiny fills that round up must not lift the average above every trade.
-    return total.volume > 0 ? min(average, total.high) : last
+    return total.volume > 0 ? total.averagePrice(baseScale: catalog.baseScale(symbol)) : last
   }
 }

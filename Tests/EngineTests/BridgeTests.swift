@@ -24,6 +24,7 @@ import Wire
     var stale = 0
     var violations: [String] = []
     private var number = 0
+    private var totals: [OrderID: [AssetID: Int128]] = [:]
 
     init(_ seed: UInt64, _ bug: EngineBug?) {
       random = SeededRandom(test: seed)
@@ -66,22 +67,24 @@ import Wire
       _ trade: Trade, _ order: OrderView, _ rate: Int64, _ fee: Int64, _ asset: AssetID
     ) {
       let minute = trade.stamp / 60_000_000
-      var wanted = (
-        fee: (order.side == .buy ? trade.quantity : trade.quoteQuantity) * rate / 100_000_000,
-        asset: order.side == .buy ? AssetID(4) : World.base
-      )
+      // The exact commission, in hundred-millionths of a unit.
+      var exact = Int128((order.side == .buy ? trade.quantity : trade.quoteQuantity) * rate)
+      var currency = order.side == .buy ? AssetID(4) : World.base
       if order.account != World.account(2), let base = last[World.first],
         let other = last[World.second]
       {
         if minute - base.minute <= 1_440, minute - other.minute <= 1_440 {
-          let discountValue = trade.quoteQuantity * base.price / 10_000
           // The discounted rate is 75 %, and OTHER has scale 2.
-          let share = Int128(discountValue) * Int128(rate * 3 / 4) * 100
-          wanted = (Int64(share / (100_000_000 * Int128(other.price))), World.other)
+          let share = Int128(trade.quoteQuantity * base.price) * Int128(rate * 3 / 4) / 10_000
+          (exact, currency) = (share * 100 / Int128(other.price), World.other)
         } else {
           stale += 1
         }
       }
+      let before = totals[order.id, default: [:]][currency] ?? 0
+      totals[order.id, default: [:]][currency] = before + exact
+      func units(_ total: Int128) -> Int64 { Int64((total + 99_999_999) / 100_000_000) }
+      let wanted = (fee: units(before + exact) - units(before), asset: currency)
       if asset == World.other { paidInOther += 1 } else { paidAsReceived += 1 }
       if fee != wanted.fee || asset != wanted.asset {
         violations.append("trade \(trade.id): \(fee) of \(asset) in place of \(wanted)")

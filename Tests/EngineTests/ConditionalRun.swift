@@ -18,7 +18,8 @@ struct ConditionalRun: ~Copyable {
     var place: Int
     var visible: Int64
 
-    var isWorking: Bool { view.status != .pendingNew && view.workingAt >= 0 }
+    /// Whether the order is in the book. The remainder of a stop-market order is not.
+    var isWorking: Bool { view.status != .pendingNew && view.workingAt >= 0 && !view.type.isMarket }
     var left: Int64 { view.quantity - view.executed - view.extras.prevented }
     var slice: Int64 {
       var iceberg = view.extras.terms.icebergQuantity
@@ -28,7 +29,8 @@ struct ConditionalRun: ~Copyable {
     var unit: Int64 { view.symbol == World.first ? 10_000 : 100 }
 
     func isTiny(_ quantity: Int64) -> Bool {
-      view.price * quantity % unit * 500 > view.price * quantity
+      let (exact, rest) = (view.price * quantity, view.price * quantity % unit)
+      return max(rest, view.side == .sell ? (unit - rest) % unit : 0) * 500 > exact
     }
   }
 

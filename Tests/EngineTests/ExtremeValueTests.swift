@@ -59,6 +59,8 @@ import Wire
         world.run(
           .placeOrder(Self.order(World.account(Int(random.pick(0...2))), World.first, &random)))
       }
+      // The unfilled stops of the last round join the call.
+      world.passTime()
       world.stamp += 1_000_000
       let uncross = Uncross(symbol: World.first, ends: world.stamp)
       #expect(world.run(.uncross(uncross), key: .edge) == .done)
@@ -71,7 +73,7 @@ import Wire
   }
 
   @Test(arguments: seeds(1...20))
-  func `extreme stops on a protected market never trap`(seed: UInt64) throws {
+  func `extreme stops never trap`(seed: UInt64) throws {
     var random = SeededRandom(test: seed)
     var world = World()
     world.begin(World.setUp(accounts: 3, funds: 1 << 58))
@@ -89,8 +91,10 @@ import Wire
         command = .placeOrder(order)
       }
       if random.chance(2) {
-        command = World.protect(
-          at: Self.value(&random), band: [1, 500, 5_000, 9_999][Int(random.pick(0...3))])
+        command = World.slippageLimit([10, 1_000, 5_000][Int(random.pick(0...2))])
+      } else if random.chance(1) {
+        command = .startAuction(
+          StartAuction(symbol: World.first, period: CallPeriod(duration: 1_000_000)))
       } else if let call = world.exchange.runningCalls.first, random.chance(20) {
         (command, world.stamp) = (.uncross(call), max(world.stamp, call.ends))
       } else if random.chance(5) {
@@ -112,24 +116,27 @@ import Wire
   @Test func `a stop that trades far above its limit does not overflow its total`() throws {
     var world = World()
     let stop = PlaceOrder(
-      account: World.account(0), symbol: World.first, side: .sell, type: .stopLossLimit,
+      account: World.account(0), symbol: World.first, side: .sell, type: .stopLoss,
       timeInForce: .gtc,
-      quantity: 1 << 40, quoteOrderQuantity: 0, price: 1, clientOrderID: World.text("stop"),
+      quantity: 1 << 40, quoteOrderQuantity: 0, price: 0, clientOrderID: World.text("stop"),
       conditional: ConditionalTerms(stopPrice: 10_000))
+    func own(_ command: Command) -> Command {
+      guard case .placeOrder(var order) = command else { return command }
+      order.selfTradePrevention = SelfTradePrevention.none
+      return .placeOrder(order)
+    }
     world.begin(
-      World.setUp(accounts: 1, funds: 1 << 60, makerRate: 0, takerRate: 0) + [
-        World.protect(at: 10_000, band: 500),
-        .placeOrder(stop),
-        World.limit(0, .buy, 100, at: 10_000, id: "a"),
-        World.limit(0, .sell, 100, at: 10_000, id: "b"),
-      ])
-    world.stamp += CallAuction.haltDuration
-    let calls = world.exchange.runningCalls.map { Command.uncross($0) }
-    world.begin(
-      calls + [World.protect(at: 10_000 << 30, band: 500)]
-        + (0..<20).map { World.market(0, .buy, 1 << 29, id: "m\($0)") })
-    let rest = world.exchange.queue(.sell, World.first)
-    #expect(rest.map(\.executedQuote) == [.max])
+      World.setUp(accounts: 1, funds: 1 << 60, makerRate: 0, takerRate: 0)
+        + [
+          .placeOrder(stop), World.limit(0, .buy, 100, at: 10_000, id: "a"),
+          World.limit(0, .sell, 100, at: 10_000, id: "b"),
+        ].map(own))
+    // Each bid sets the price at which the waiting stop sells.
+    world.begin((0..<20).map { own(World.limit(0, .buy, 1 << 29, at: 10_000 << 30, id: "m\($0)")) })
+    let total = world.lastEvents.compactMap {
+      if case .trade(let trade) = $0 { trade.taker.executedQuote } else { nil }
+    }
+    #expect(total == [.max])
   }
 
   static func value(_ random: inout SeededRandom) -> Int64 {

@@ -1,8 +1,8 @@
-// GuaranteeTests: traders try to break the guarantees for stop orders and protected markets.
+// GuaranteeTests: traders try to break the guarantees for stop and market orders.
 //
 // Two accounts collude, the book is often empty or one-sided, the real price jumps in both directions, and the market
 // maker comes and goes. Entries have a budget of work, and the engine restarts from its rows.
-// Not here: the exact results (MarketModelTests, the scenarios).
+// Not here: honest moves and sweeps (PriceMoveTests), the exact results (MarketModelTests, the scenarios).
 
 import Engine
 import Schema
@@ -10,112 +10,7 @@ import TestSupport
 import Testing
 import Wire
 
-/// One market with a band of 5 % around 10,000.00, driven entry by entry as a replica does.
-private struct Venue: ~Copyable {
-  static let (maker, customer, poor, colluders) = (0, 1, 2, [3, 4])
-  static let start: Int64 = 1_000_000
-
-  var world = World()
-  private(set) var checker: GuaranteeChecker
-  private var orders = 0
-
-  init(band: UInt32 = 500, hasLimits: Bool) {
-    var filters = World.filters(tick: 10, step: 10)
-    if hasLimits {
-      filters.rules.percentPrice = PriceBand(up: 12_000, down: 8_000)
-      filters.rules.executionBid = PriceBand(up: 11_000, down: 9_000)
-      filters.rules.executionAsk = filters.rules.executionBid
-    }
-    checker = GuaranteeChecker(
-      band: Int64(band), maker: World.account(Self.maker), poor: World.account(Self.poor))
-    world.begin(World.setUp(accounts: 5, funds: 0, filters: filters))
-    for account in 0..<5 {
-      let (base, quote): (Int64, Int64) = account == Self.poor ? (150, 25_000) : (1 << 40, 1 << 50)
-      world.begin(
-        [(World.base, base), (World.quote, quote)].map { asset, amount in
-          .deposit(
-            ManualMovement(
-              account: World.account(account), asset: asset, amount: amount,
-              id: "\(account).\(asset.value)"))
-        })
-    }
-    cross(at: Self.start)
-    filters.rules.volatilityBand = band
-    send([.setSymbolFilters(SetSymbolFilters(symbol: World.first, filters: filters))])
-  }
-
-  var anchor: Int64 { world.exchange.currentAnchor(World.first) }
-
-  mutating func order(
-    _ account: Int, _ side: Side, _ type: OrderType, _ quantity: Int64, at price: Int64 = 0
-  )
-    -> PlaceOrder
-  {
-    orders += 1
-    return PlaceOrder(
-      account: World.account(account), symbol: World.first, side: side, type: type,
-      timeInForce: .gtc,
-      quantity: quantity, quoteOrderQuantity: 0,
-      price: type.working == .market ? 0 : max(10, price / 10 * 10),
-      clientOrderID: World.text("o\(orders)"))
-  }
-
-  @discardableResult
-  mutating func send(_ commands: [Command]) -> [Reply] {
-    let replies = world.entry(commands).map(\.reply)
-    checker.watch(world.lastEvents, anchor: anchor)
-    return replies
-  }
-
-  /// Passes time with an entry per second, and ends the calls that are due.
-  mutating func wait(_ seconds: Int) {
-    for _ in 0..<seconds {
-      world.stamp += 1_000_000
-      send([])
-      let stamp = world.stamp
-      for call in world.exchange.runningCalls where call.ends <= stamp { send([.uncross(call)]) }
-    }
-  }
-
-  mutating func cancelAll(_ account: Int) {
-    send([
-      .cancelAllOrders(
-        CancelAllOrders(
-          account: World.account(account), symbol: World.first, cancelClientOrderID: World.text("c")
-        ))
-    ])
-  }
-
-  /// Replaces the market maker's quotes.
-  mutating func quote(_ sides: [Side], around price: Int64, _ quantity: Int64) {
-    cancelAll(Self.maker)
-    for side in sides {
-      let spread = max(10, price / 200)
-      send([
-        .placeOrder(
-          order(
-            Self.maker, side, .limit, quantity, at: side == .buy ? price - spread : price + spread))
-      ])
-    }
-  }
-
-  /// Lets the colluders meet at a price.
-  mutating func cross(at price: Int64, _ quantity: Int64 = 100, first: Side = .buy) {
-    for (account, side) in zip(Self.colluders, [first, first.opposite]) {
-      send([.placeOrder(order(account, side, .limit, quantity, at: price))])
-    }
-  }
-
-  mutating func restart() throws {
-    let (hash, limits, injector) = (
-      world.collect(), world.exchange.workLimits, world.exchange.injector
-    )
-    world.exchange = try Exchange(loading: world.rows)
-    (world.exchange.workLimits, world.exchange.injector) = (limits, injector)
-    let (loaded, broken) = (world.exchange.stateHash, world.exchange.checkInvariants())
-    try #require(loaded == hash && broken == [], "\(broken)")
-  }
-}
+private typealias Venue = GuaranteeVenue
 
 /// Seeded traders on one venue.
 private struct Attack: ~Copyable {
@@ -131,9 +26,8 @@ private struct Attack: ~Copyable {
     var (violated, reached) = ([Int: String](), Set<String>())
     for seed in seeds {
       var attack = Attack(
-        venue: Venue(band: seed % 4 == 3 ? 0 : 500, hasLimits: seed % 3 == 0),
+        venue: Venue(limit: seed % 4 == 3 ? 50 : 1_000, hasBands: seed % 3 == 0, bug: bug),
         random: SeededRandom(test: seed))
-      attack.venue.world.exchange.injector = BugInjector(bug)
       if seed % 2 == 1 {
         attack.venue.world.exchange.workLimits.entry = 8
         attack.venue.world.exchange.workLimits.matches = 3
@@ -162,10 +56,18 @@ private struct Attack: ~Copyable {
   private mutating func act() {
     let (side, colluder) = (side(), Venue.colluders[Int(random.pick(0...1))])
     switch random.pick(1...100) {
-    case 1...22: send(.placeOrder(stop(customer(), side, quantity())))
+    case 1...20: send(.placeOrder(stop(customer(), side, quantity())))
+    case 21...22:
+      // The funds cover the stop price, but not the limit.
+      var order = stop(Venue.poor, .buy, 0)
+      let free = venue.world.balance(Venue.poor, World.quote).free
+      order.quantity = free * 1_000 / max(order.conditional.stopPrice, venue.checker.last, 1) * 10
+      send(.placeOrder(order))
     case 23...32: send(bracket(side))
     case 33...44:
-      venue.quote(random.chance(75) ? [.buy, .sell] : [side], around: real, quantity() * 2)
+      venue.quote(
+        random.chance(75) ? [.buy, .sell] : [side], around: real, quantity() * 2,
+        points: random.chance(80) ? 50 : 1_500, random.chance(50) ? .limit : .limitMaker)
     case 45...48: venue.cancelAll(Venue.maker)
     case 49...52:
       real = min(
@@ -191,7 +93,11 @@ private struct Attack: ~Copyable {
       send(
         .placeOrder(
           venue.order(customer(), side, .limit, 10, at: price(300...900, above: side == .sell))))
-    default: venue.wait(venue.checker.status == .auction ? 125 : Int(random.pick(1...40)))
+    case 88:
+      send(
+        .startAuction(StartAuction(symbol: World.first, period: CallPeriod(duration: 5_000_000))))
+    default:
+      venue.wait(random.chance(50) ? random.pick(1...999_999) : random.pick(1...40) * Venue.second)
     }
   }
 
@@ -246,82 +152,18 @@ private struct Attack: ~Copyable {
     let (violated, reached) = try Attack.run(seeds: part * 24..<part * 24 + 24)
     #expect(violated == [:])
     let expected: Set = [
-      "buy stop", "sell stop", "buy stop in an auction", "sell stop in an auction", "edge", "halt",
+      "buy stop", "sell stop", "buy stop in an auction", "sell stop in an auction",
+      "buy stop after a wait", "sell stop after a wait", "executionRulePriceRangeExceeded",
       "insufficientFunds", "insufficientLiquidity", "wouldTakeLiquidity",
     ]
     #expect(expected.subtracting(reached) == [])
   }
 
   @Test(arguments: [
-    (EngineBug.pairFailsTogether, 1), (.takerOvertakes, 2), (.stopUnbounded, 1), (.bandTooWide, 5),
+    (EngineBug.stopForgotten, 1), (.pairFailsTogether, 2), (.stopUnbounded, 2), (.stopRests, 2),
+    (.marketUnbounded, 3),
   ])
   func `the traders find an injected bug`(bug: EngineBug, guarantee: Int) throws {
     #expect(try Attack.run(seeds: 0..<12, bug: bug).violated[guarantee] != nil)
-  }
-
-  /// Returns the minutes until a customer can trade at the market maker's new price, or `nil` after three hours.
-  private func minutesToFollow(_ price: Int64, withTakers: Bool, bug: EngineBug? = nil) -> Int? {
-    var venue = Venue(hasLimits: true)
-    venue.world.exchange.injector = BugInjector(bug)
-    let side: Side = price < Venue.start ? .sell : .buy
-    for step in 0..<180 * 6 {
-      venue.quote([.buy, .sell], around: price, 1_000)
-      if withTakers, venue.checker.status == .trading || step % 6 == 0 {
-        venue.cancelAll(Venue.colluders[0])
-        let limit = price * (side == .buy ? 102 : 98) / 100
-        venue.send([.placeOrder(venue.order(Venue.colluders[0], side, .limit, 100, at: limit))])
-      }
-      let reply = venue.send([.placeOrder(venue.order(Venue.customer, side, .market, 100))]).first
-      if reply?.placed?.order.status == .filled { return step / 6 }
-      venue.wait(10)
-    }
-    return nil
-  }
-
-  @Test(arguments: [(94, 0, 2), (50, 16, 11), (200, 17, 11), (5, 63, 17), (2_000, 66, 17)])
-  func `the market follows a move of any size`(percent: Int64, byQuotes: Int, byAuction: Int) {
-    let price = Venue.start * percent / 100
-    #expect(minutesToFollow(price, withTakers: false) == byQuotes)
-    #expect(minutesToFollow(price, withTakers: true) == byAuction)
-  }
-
-  @Test func `a market whose anchor ignores the quotes does not follow them`() {
-    #expect(minutesToFollow(Venue.start / 2, withTakers: false, bug: .quotesIgnored) == nil)
-  }
-
-  @Test func `one offer does not move the anchor`() {
-    var venue = Venue(hasLimits: false)
-    venue.send([
-      .placeOrder(venue.order(Venue.colluders[0], .sell, .limit, 10, at: Venue.start / 2))
-    ])
-    venue.send([
-      .placeOrder(venue.order(Venue.colluders[1], .buy, .limit, 10, at: Venue.start / 100))
-    ])
-    venue.wait(1_200)
-    let anchor = venue.anchor
-    #expect(anchor == Venue.start)
-  }
-
-  @Test(arguments: [nil, EngineBug.haltWithoutOrder])
-  func `an order that joins no call halts nothing`(bug: EngineBug?) {
-    var venue = Venue(hasLimits: false)
-    venue.world.exchange.injector = BugInjector(bug)
-    venue.send([.placeOrder(venue.order(Venue.colluders[0], .sell, .limit, 10, at: 1_060_000))])
-    venue.send([.placeOrder(venue.order(Venue.colluders[1], .buy, .market, 10))])
-    let status = venue.checker.status
-    #expect(status == (bug == nil ? .trading : .auction))
-  }
-
-  @Test(arguments: [(true, 720), (false, 7)])
-  func `colluders close a market for twelve minutes at most`(stayCrossed: Bool, seconds: Int) {
-    var venue = Venue(hasLimits: false)
-    venue.cross(at: Venue.start * 100)
-    if !stayCrossed { venue.cancelAll(Venue.colluders[1]) }
-    var closed = 0
-    while venue.checker.status == .auction, closed < 3_600 {
-      venue.wait(1)
-      closed += 1
-    }
-    #expect(closed == seconds)
   }
 }

@@ -60,7 +60,10 @@ import Wire
           (trade.maker, trade.makerFee, rate), (trade.taker, trade.takerFee, rate + 1),
         ] {
           let received = view.side == .buy ? trade.quantity : trade.quoteQuantity
-          if fee != received * of / 100_000_000 { wrong[17] = "a fee of \(fee) on \(received)" }
+          let earlier = (view.side == .buy ? view.executed : view.executedQuote) - received
+          if fee != PropertyRun.fee(received * of, after: earlier * of) {
+            wrong[17] = "a fee of \(fee) on \(received)"
+          }
           fees[view.side == .buy ? World.base : World.quote, default: 0] += fee
         }
       }

@@ -18,18 +18,18 @@ private struct MarketRun: ~Copyable {
   private var naive = NaiveExchange(horizon: OracleTests.horizon)
   private var commands: RandomCommands
   private let (seed, bug): (UInt64, EngineBug?)
-  /// Whether operators also protect markets and move their anchors.
-  private let protects: Bool
+  /// Whether the prices are so far apart that the marks lag.
+  private let isWild: Bool
   private var clock = SeededRandom(test: 0)
   /// The situations that the run has reached.
   private(set) var reached: Set<String> = []
 
-  init(seed: UInt64, protects: Bool = false, bug: EngineBug? = nil) {
-    (self.protects, clock) = (protects, SeededRandom(test: seed))
+  init(seed: UInt64, isWild: Bool = false, bug: EngineBug? = nil) {
+    (self.isWild, clock) = (isWild, SeededRandom(test: seed))
     (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
     var filters = World.filters(tick: 10, step: 10)
     filters.averagePriceMinutes = UInt32(seed % 3 * 5)
-    let funds: Int64 = seed % 4 == 0 ? (protects ? 900 : 6_000) : 400_000
+    let funds: Int64 = seed % 4 == 0 ? (isWild ? 900 : 6_000) : 400_000
     world.begin(
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
@@ -42,6 +42,7 @@ private struct MarketRun: ~Copyable {
       let place = "seed \(seed) step \(step)"
       if step % 37 == 0 { try reload(place) }
       try pass(commands.pause(), place)
+      for _ in 0..<(isWild && clock.chance(10) ? 3 : 0) { try pass(clock.pick(1...700_000), place) }
       // A longer pause is an outage, after which no call ends.
       for _ in 0..<(clock.chance(4) ? 31 : 0) { try pass(4_000_000, place) }
       let command = next(step)
@@ -70,14 +71,13 @@ private struct MarketRun: ~Copyable {
 
   private mutating func next(_ step: Int) -> Command {
     if step < 5 { return commands.discount(step) }
-    if protects, commands.random.chance(2) { return commands.protection() }
-    if protects, seed % 4 == 2, let command = withdrawalBehindStop(step) { return command }
+    if isWild, seed % 4 == 2, let command = withdrawalBehindStop(step) { return command }
     let symbols = naive.symbols.map(\.info)
     for symbol in symbols where symbol.status != .trading && commands.random.chance(10) {
       return commands.reopening(symbol, world.stamp)
     }
     return commands.random.chance(10)
-      ? commands.operation(symbols, world.stamp) : commands.trading(naive)
+      ? commands.operation(symbols, world.stamp) : commands.trading(naive, spread: isWild ? 15 : 1)
   }
 
   /// Withdraws the free funds of an account with a BUY stop, so that it cannot pay more than its trigger price.
@@ -110,8 +110,7 @@ private struct MarketRun: ~Copyable {
     for (old, new) in zip(before.symbols, naive.symbols) {
       let (info, filters) = (new.info, new.info.filters)
       let stored = world.exchange.currentSymbol(info.id)
-      let anchor = world.exchange.currentAnchor(info.id)
-      try #require(stored == info && anchor == new.anchor?.price ?? 0, "\(place)")
+      try #require(stored == info, "\(place)")
       try #require(
         new.orders.allSatisfy {
           $0.view.price % filters.tickSize == 0 && $0.left % Int128(filters.stepSize) == 0
@@ -123,8 +122,8 @@ private struct MarketRun: ~Copyable {
       if isIndicated, let row = world.rows.row(EngineRows.indicationKey(info.id)) {
         let (indication, stamp) = (try EngineRows.decodeIndication(value: row), world.stamp)
         try #require(stamp - indication.time < 1_000_000, "\(place)")
-        // Countdowns cancel their orders after the indication.
-        if indication.time == stamp, new.orders.count == old.orders.count {
+        // Countdowns cancel their orders, and stops join the call, after the indication.
+        if indication.time == stamp, new.orders.map(\.state) == old.orders.map(\.state) {
           try #require(indication == new.clearing(stamp).result, "\(place)")
         }
       }
@@ -135,9 +134,6 @@ private struct MarketRun: ~Copyable {
   }
 
   private mutating func note(_ old: NaiveSymbol, _ new: NaiveSymbol, _ events: [Event]) {
-    if let call = new.info.schedule.auction, new.info.status == .auction {
-      reached.insert("\(call.cause)")
-    }
     if old.info.status == .auction, new.info.status == .trading {
       reached.insert(old.clearing(0).rule)
     }
@@ -157,16 +153,20 @@ private struct MarketRun: ~Copyable {
   }
 
   private mutating func noteProtection(_ old: NaiveSymbol, _ new: NaiveSymbol, _ events: [Event]) {
-    if new.endsEarly { reached.insert("early end") }
     if new.hasCalledStops { reached.insert("called stop") }
-    if let from = old.anchor, let to = new.anchor, from.minute < to.minute, from.price != to.price {
-      reached.insert("anchor moved")
-    }
+    let unfilled = old.orders.filter { $0.state == .unfilled }.map(\.view.id)
     for event in events {
       switch event {
       case .orderClosed(let view, _): reached.insert("\(view.expiryReason)")
-      case .trade(let trade) where trade.maker.type.isParked && trade.price != trade.maker.price:
-        if old.info.status == .trading { reached.insert("edge") }
+      case .orderTriggered(let view) where view.symbol == new.info.id && view.type.isParked:
+        if events.first == event, old.info.status == .trading {
+          reached.insert("triggered by time")
+        }
+      case .trade(let trade) where trade.symbol == new.info.id:
+        if unfilled.contains(trade.taker.id) { reached.insert("unfilled \(trade.taker.side)") }
+        if old.info.status == .auction, trade.maker.id > trade.taker.id {
+          reached.insert("later maker")
+        }
       default: break
       }
     }
@@ -178,8 +178,7 @@ private struct MarketRun: ~Copyable {
   func `the engine agrees with the naive engine while operators change markets`(part: UInt64) throws
   {
     var missing: Set = [
-      "volume", "surplus", "buying", "selling", "reference", "none", "operator", "volatility",
-      "extendedVolatility",
+      "volume", "surplus", "buying", "selling", "reference", "none",
       "finer", "coarser", "triggered outside the filters", "delisted order", "delisted list",
       "auctionOrderRefused",
       "auctionSelfTrade", "auctionRequired", "marketStateRefused", "invalidDefinition",
@@ -192,16 +191,16 @@ private struct MarketRun: ~Copyable {
     #expect(missing == [])
   }
 
-  @Test func `the engine agrees with the naive engine on protected markets`() throws {
+  @Test func `the engine agrees with the naive engine while prices jump`() throws {
     var missing: Set = [
-      "anchor", "midpoint", "volatility", "extendedVolatility", "early end", "called stop",
-      "anchor moved",
-      "edge", "insufficientFunds", "wouldTakeLiquidity", "countdownCanceled",
-      "icebergSliceTooSmall",
+      "midpoint", "called stop", "triggered by time", "unfilled buy", "unfilled sell",
+      "later maker",
+      "executionRulePriceRangeExceeded", "insufficientFunds", "wouldTakeLiquidity",
+      "countdownCanceled", "icebergSliceTooSmall",
     ]
     // Some of these situations are rare, so the search goes on until it has seen them.
     for seed: UInt64 in 400..<500 where seed < 425 || !missing.isEmpty {
-      var run = MarketRun(seed: seed, protects: true)
+      var run = MarketRun(seed: seed, isWild: true)
       try run.run()
       missing.subtract(run.reached)
     }

@@ -1,4 +1,4 @@
-// The naive engine's call auctions, volatility halts and delistings.
+// The naive engine's call auctions and delistings.
 
 import Engine
 import Schema
@@ -9,9 +9,6 @@ extension NaiveSymbol {
     trades.dropFirst(max(0, Int(info.schedule.firstPricedTrade) - 1))
   }
 
-  var isInVolatilityCall: Bool {
-    info.status == .auction && info.schedule.auction?.cause != .operator
-  }
   var hasCalledStops: Bool { orders.contains { $0.state == .called && $0.view.type.isParked } }
 
   /// Tries every tick against every order. `rule` is the step that left one price.
@@ -37,12 +34,11 @@ extension NaiveSymbol {
     let least = found.map { abs($0.surplus) }.min()
     found = found.filter { abs($0.surplus) == least }
     if found.count == 1 { return (found[0], "surplus") }
-    if !isInVolatilityCall, anchor == nil || pricedTrades.isEmpty {
+    if pricedTrades.isEmpty {
       if found.allSatisfy({ $0.surplus > 0 }) { return (found[found.count - 1], "buying") }
       if found.allSatisfy({ $0.surplus < 0 }) { return (found[0], "selling") }
     }
     var (target, rule) = (info.schedule.auction?.reference ?? 0, "reference")
-    if let price = anchor?.price, price > 0 { (target, rule) = (price, "anchor") }
     if target == 0 {
       (target, rule) = ((found[0].price + found[found.count - 1].price) / 2, "midpoint")
     }
@@ -59,8 +55,7 @@ extension NaiveExchange {
     case .trading: return
     case .auction:
       if order?.type.isParked == true { return }
-      guard let order, order.type == .limit, order.timeInForce == .gtc,
-        order.conditional.peg == .none
+      guard let order, rests(order), order.conditional.peg == .none
       else {
         throw .auctionOrderRefused
       }
@@ -74,9 +69,6 @@ extension NaiveExchange {
     {
       symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
     }
-    if status == .break, symbols[s].info.status != .break { symbols[s].anchor?.price = 0 }
-    if call?.cause != .extendedVolatility { symbols[s].anchor?.extensions = 0 }
-    symbols[s].anchor?.uncrossedSince = nil
     (symbols[s].info.status, symbols[s].info.schedule.auction) = (status, call)
   }
 
@@ -86,12 +78,7 @@ extension NaiveExchange {
       throw .auctionRequired
     }
     let isNew = symbols[s].info.status != change.status
-    let wasDelisted = symbols[s].info.status == .break
-    let changes = isNew || symbols[s].info.schedule.auction != nil
     set(s, change.status)
-    if wasDelisted, changes, symbols[s].anchor?.price == 0 {
-      setAnchor(s, Int64(averagePrice(s, stamp) ?? 0))
-    }
     if isNew { runActivations(s, stamp) }
     return .done
   }
@@ -114,7 +101,6 @@ extension NaiveExchange {
       s, .auction,
       CallAuction(cause: .operator, begins: stamp, ends: stamp + duration, reference: reference))
     symbols[s].indicatedAt = stamp
-    if symbols[s].anchor?.price == 0 { setAnchor(s, reference) }
   }
 
   mutating func apply(_ command: DelistSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
@@ -165,17 +151,10 @@ extension NaiveExchange {
       symbols[s].info.schedule.auction?.ends = max(
         call.ends, stamp + min(30_000_000, call.ends - call.begins))
     }
-    guard symbols[s].isInVolatilityCall, let anchor = symbols[s].anchor else { return }
-    let isIdle =
-      !isAfterOutage && !symbols[s].hasCalledStops && symbols[s].clearing(stamp).result.volume == 0
-    let since = anchor.uncrossedSince ?? stamp
-    symbols[s].anchor?.uncrossedSince = isIdle ? since : nil
-    symbols[s].endsEarly = isIdle && stamp - since >= 5_000_000
   }
 
-  mutating func reopen(_ s: Int) {
+  private mutating func reopen(_ s: Int) {
     set(s, .trading)
-    symbols[s].endsEarly = false
     for at in symbols[s].orders.indices where symbols[s].orders[at].state == .called {
       symbols[s].orders[at].state = .book
       symbols[s].orders[at].shown = symbols[s].slice(of: symbols[s].orders[at])
@@ -202,49 +181,29 @@ extension NaiveExchange {
     lock(view.id, s, 1)
   }
 
-  /// Halts the market if the band alone prevents the order's next fill.
-  mutating func halts(_ view: OrderView, _ plan: NaivePlan, _ s: Int, _ stamp: Int64) -> Bool {
-    guard plan.centre != nil, view.timeInForce != .fok, view.status != .expiredInMatch,
-      let next = symbols[s].queue(view.side.opposite).first?.view,
-      plan.mode == .none || !isSelf(view.account, next.account)
-    else { return false }
-    beginHalt(plan, s, stamp)
-    return true
-  }
-
-  mutating func beginHalt(_ plan: NaivePlan, _ s: Int, _ stamp: Int64) {
-    let call = CallAuction(
-      cause: .volatility, begins: stamp, ends: stamp + 120_000_000,
-      reference: plan.centre ?? 0)
-    set(s, .auction, call)
-    symbols[s].indicatedAt = stamp
-  }
-
   mutating func apply(_ uncross: Uncross, _ stamp: Int64) throws(Rejection) -> Reply {
     let s = Int(uncross.symbol.value) - 1
-    guard symbols[s].info.status == .auction, var call = symbols[s].info.schedule.auction,
+    guard symbols[s].info.status == .auction, let call = symbols[s].info.schedule.auction,
       call.ends == uncross.ends,
       stamp >= call.ends
     else { throw .marketStateRefused }
     let price = symbols[s].clearing(stamp).result.price
-    if call.cause != .operator, price > 0, let anchor = symbols[s].anchor,
-      symbols[s].collar(anchor.extensions, around: anchor.price)?.contains(price) == false
-    {
-      (call.cause, call.ends) = (.extendedVolatility, stamp + 120_000_000)
-      set(s, .auction, call)
-      symbols[s].anchor?.extensions += 1
-      return .done
-    }
-    if price > 0 {
-      symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
-      setAnchor(s, price)
-    }
+    if price > 0 { symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade }
     reopen(s)
     while let buy = symbols[s].queue(.buy).first, let sell = symbols[s].queue(.sell).first,
       buy.view.price >= price,
       sell.view.price <= price
     {
-      execute([buy, sell].sorted { $0.position < $1.position }, at: price, s, stamp)
+      let pair = [buy, sell].sorted {
+        ($0.view.type == .limitMaker ? 0 : 1, $0.position) < (
+          $1.view.type == .limitMaker ? 0 : 1, $1.position
+        )
+      }
+      execute(pair, at: price, s, stamp)
+    }
+    for at in symbols[s].orders.indices
+    where symbols[s].orders[at].state == .book && symbols[s].orders[at].view.type.isMarket {
+      symbols[s].orders[at].state = .unfilled
     }
     runActivations(s, stamp)
     return .done
@@ -252,8 +211,14 @@ extension NaiveExchange {
 
   private mutating func execute(_ pair: [NaiveOrder], at price: Int64, _ s: Int, _ stamp: Int64) {
     let quantity = min(pair[0].left, pair[1].left)
-    let completesOnlyBuy = pair.allSatisfy { ($0.left == quantity) == ($0.view.side == .buy) }
-    let quote = symbols[s].quote(price, quantity, completesOnlyBuy: completesOnlyBuy)
+    let taker = pair[1]
+    let funds =
+      free(taker.view) + hold(taker.view, taker.left) - hold(taker.view, taker.left - quantity)
+    let isUp = taker.view.side == .buy && symbols[s].quote(price, quantity, up: true) <= funds
+    let quote =
+      quantity == pair[0].left && (isUp || taker.view.side == .sell)
+      ? symbols[s].quote(completing: price, quantity, taker.view)
+      : symbols[s].quote(price, quantity, up: isUp)
     var views: [OrderView] = []
     for var order in pair {
       breakPair(order.view, s, stamp)
@@ -273,11 +238,11 @@ extension NaiveExchange {
     let info = symbols[s].info
     give(quantity, info.base, from: seller.account, to: buyer.account)
     give(quote, info.quote, from: buyer.account, to: seller.account)
-    let bought = charge(buyer, isMaker: true, quantity, quote, s, stamp)
+    let bought = charge(buyer, isMaker: true, price, quantity, quote, s, stamp)
     keepProceeds(
       buyer, s, quantity, fee: bought.asset == info.base ? bought.amount : 0,
       isOwn: seller.account == buyer.account)
-    let sold = charge(seller, isMaker: true, quantity, quote, s, stamp)
+    let sold = charge(seller, isMaker: true, price, quantity, quote, s, stamp)
     let fees = views[0].side == .buy ? (maker: bought, taker: sold) : (maker: sold, taker: bought)
     countVolume(views[1].account, views[0].account, Int128(price), quantity, quote, fees, s, stamp)
     report(
@@ -289,9 +254,7 @@ extension NaiveExchange {
         takerFee: Int64(fees.taker.amount), makerFeeAsset: fees.maker.asset,
         takerFeeAsset: fees.taker.asset,
         stamp: stamp), s)
-    symbols[s].nextTrade += 1
-    symbols[s].trades.append((stamp, price, quantity, quote))
-    symbols[s].uncheckedPrices.append(price)
+    symbols[s].record(price, quantity, quote, stamp)
     for view in views where view.status == .filled { finish(view, s, stamp) }
   }
 }

@@ -63,7 +63,7 @@ extension NaiveExchange {
       throw .combinationNotSupported
     }
     if knowsQuantity, !isActivating, x.peg == .none, x.icebergQuantity < order.quantity,
-      symbols[s].isLossy(order.price, Int128(x.icebergQuantity))
+      symbols[s].isLossy(order.price, Int128(x.icebergQuantity), of: order.side)
     {
       throw .icebergSliceTooSmall
     }
@@ -181,20 +181,23 @@ extension NaiveExchange {
     }
   }
 
-  private func isMet(_ view: OrderView, by price: Int64) -> Bool {
-    triggersAbove(view.side, view.type)
-      ? price >= view.extras.terms.stopPrice : price <= view.extras.terms.stopPrice
+  private func isMet(_ stop: Int64, _ side: Side, _ type: OrderType, by prices: ClosedRange<Int64>)
+    -> Bool
+  {
+    triggersAbove(side, type) ? prices.lowerBound >= stop : prices.upperBound <= stop
   }
 
   func park(_ order: PlaceOrder, _ plan: inout NaivePlan, _ s: Int) throws(Rejection) {
     let stop = order.conditional.stopPrice
-    let last = symbols[s].pricedTrades.last?.price ?? 0
+    let prices = symbols[s].pricesForNewStops
     plan.state = stop > 0 ? .waiting : .following
-    if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
+    if stop > 0, let prices, isMet(stop, order.side, order.type, by: prices) {
       guard isActivating else { throw .wouldTriggerImmediately }
       plan.state = order.conditional.trailingDelta > 0 ? .following : .fired
     }
-    if plan.state == .following { plan.extreme = last }
+    if plan.state == .following, let prices {
+      plan.extreme = order.side == .sell ? prices.lowerBound : prices.upperBound
+    }
     plan.holdPrice = holdPrice(order, s)
     let most = Self.ceilDivide(Int128(plan.holdPrice) * plan.quantity, symbols[s].unit)
     let info = symbols[s].info
@@ -206,7 +209,7 @@ extension NaiveExchange {
   func holdPrice(_ order: PlaceOrder, _ s: Int) -> Int64 {
     if !order.type.isMarket, order.price > 0 { return order.price }
     let stop = order.conditional.stopPrice
-    let price = Int128(stop > 0 ? stop : symbols[s].pricedTrades.last?.price ?? 0)
+    let price = Int128(stop > 0 ? stop : symbols[s].pricesForNewStops?.upperBound ?? 0)
     return Int64(
       Self.ceilDivide(price * (10_000 + Int128(order.conditional.trailingDelta)), 10_000))
   }
@@ -225,24 +228,27 @@ extension NaiveExchange {
   func own(_ order: NaiveOrder) -> Int128 {
     if order.state == .pending { return 0 }
     var view = order.view
-    if order.state != .book, order.state != .called { view.price = order.holdPrice }
+    if ![.book, .called, .unfilled].contains(order.state) { view.price = order.holdPrice }
     return hold(view, order.left)
   }
 
-  /// Checks waiting orders against the trade prices since the last check.
+  /// Checks waiting orders against the prices since the last check.
   mutating func checkTriggers(_ s: Int, _ stamp: Int64) {
+    symbols[s].moveMark(timePasses: false, stamp)
     // A pending leg can be triggered by the price that it finds.
     var met = symbols[s].orders.filter { $0.state == .fired }.map(\.view.id).filter { id in
       !symbols[s].activations.contains { if case .order(id) = $0 { true } else { false } }
     }
-    for price in symbols[s].uncheckedPrices {
+    for prices in symbols[s].uncheckedPrices {
       for order in symbols[s].orders where order.state == .following {
         let at = symbols[s].index(of: order.view.id)
         let x = Int128(order.extreme)
         let delta = Int128(order.view.extras.terms.trailingDelta)
         let isSell = order.view.side == .sell
-        if x == 0 || (isSell ? price > order.extreme : price < order.extreme) {
-          symbols[s].orders[at].extreme = price
+        let (best, price) =
+          isSell ? (prices.lowerBound, prices.upperBound) : (prices.upperBound, prices.lowerBound)
+        if x == 0 || (isSell ? best > order.extreme : best < order.extreme) {
+          symbols[s].orders[at].extreme = best
         } else if isSell
           ? Int128(price) * 10_000 <= x * (10_000 - delta)
           : Int128(price) * 10_000 >= x * (10_000 + delta)
@@ -253,11 +259,12 @@ extension NaiveExchange {
       }
       let waiting = symbols[s].orders.filter { $0.state == .waiting }
       for order in waiting.sorted(by: { $0.view.id < $1.view.id })
-      where isMet(order.view, by: price) {
+      where isMet(order.view.extras.terms.stopPrice, order.view.side, order.view.type, by: prices) {
         let at = symbols[s].index(of: order.view.id)
         if order.view.extras.terms.trailingDelta > 0 {
           symbols[s].orders[at].state = .following
-          symbols[s].orders[at].extreme = price
+          symbols[s].orders[at].extreme =
+            order.view.side == .sell ? prices.lowerBound : prices.upperBound
           symbols[s].orders[at].view.extras.trailingSince = stamp
           symbols[s].orders[at].view.updatedAt = stamp
           events.append(.orderTriggered(symbols[s].orders[at].view))
@@ -279,24 +286,28 @@ extension NaiveExchange {
   mutating func runActivations(_ s: Int, _ stamp: Int64) {
     let reported = (fills, preventions)
     checkTriggers(s, stamp)
-    while let next = symbols[s].activations.firstIndex(where: { mayRun($0, s) }) {
-      switch symbols[s].activations.remove(at: next) {
-      case .order(let id):
-        lock(id, s, -1)
-        symbols[s].orders[symbols[s].index(of: id)].state = .pending
+    while hasTriggerWork(s) {
+      if let id = nextUnfilled(s) {
         runStop(id, s, stamp)
-      case .list(let id): placePending(id, stamp)
+      } else if let next = symbols[s].activations.firstIndex(where: { mayRun($0, s) }) {
+        switch symbols[s].activations.remove(at: next) {
+        case .order(let id): runStop(id, s, stamp)
+        case .list(let id): placePending(id, stamp)
+        }
       }
       checkTriggers(s, stamp)
     }
     (fills, preventions) = reported
   }
 
-  /// A protected market's call admits the stops that may rest, and the lists that have a stop.
+  func hasTriggerWork(_ s: Int) -> Bool {
+    !symbols[s].uncheckedPrices.isEmpty || nextUnfilled(s) != nil
+      || symbols[s].activations.contains { mayRun($0, s) }
+  }
+
+  /// A call admits the stops that may rest, and the lists that have a stop.
   private func mayRun(_ activation: NaiveActivation, _ s: Int) -> Bool {
-    guard symbols[s].info.status == .auction, symbols[s].anchor != nil else {
-      return symbols[s].info.status == .trading
-    }
+    guard symbols[s].info.status == .auction else { return symbols[s].info.status == .trading }
     return symbols[s].orders.map(\.view).contains {
       switch activation {
       case .order(let id): $0.id == id && $0.timeInForce == .gtc

@@ -67,11 +67,11 @@ extension NaiveExchange {
     }
     let buyer = taker.side == .buy ? taker : maker
     let seller = taker.side == .buy ? maker : taker
-    let bought = charge(buyer, isMaker: buyer.id == maker.id, quantity, quote, s, stamp)
+    let bought = charge(buyer, isMaker: buyer.id == maker.id, price, quantity, quote, s, stamp)
     keepProceeds(
       buyer, s, quantity, fee: bought.asset == info.base ? bought.amount : 0,
       isOwn: seller.account == buyer.account)
-    let sold = charge(seller, isMaker: seller.id == maker.id, quantity, quote, s, stamp)
+    let sold = charge(seller, isMaker: seller.id == maker.id, price, quantity, quote, s, stamp)
     let (making, taking) = taker.side == .buy ? (sold, bought) : (bought, sold)
     let fees = (maker: rebate(maker, from: taking) ?? making, taker: taking)
     countVolume(taker.account, maker.account, Int128(price), quantity, quote, fees, s, stamp)
@@ -79,27 +79,41 @@ extension NaiveExchange {
   }
 
   mutating func charge(
-    _ view: OrderView, isMaker: Bool, _ quantity: Int128, _ quote: Int128, _ s: Int,
+    _ view: OrderView, isMaker: Bool, _ price: Int64, _ quantity: Int128, _ quote: Int128, _ s: Int,
     _ stamp: Int64
   ) -> NaiveFee {
     let info = symbols[s].info
     let received = view.side == .buy ? quantity : quote
     let rate = Int128(isMaker ? view.makerRate : view.takerRate)
-    var fee = NaiveFee(
-      amount: Self.floorDivide(received * max(0, rate), 100_000_000),
-      asset: view.side == .buy ? info.base : info.quote, rate: rate)
+    var fee = NaiveFee(amount: 0, asset: view.side == .buy ? info.base : info.quote, rate: rate)
     if rate < 0 { return fee }
+    let totals = symbols[s].exactFees[view.id] ?? [0, 0]
+    func increase(_ total: Int128, by exact: Int128) -> Int128 {
+      Self.ceilDivide(total + exact, 100_000_000) - Self.ceilDivide(total, 100_000_000)
+    }
     let asset = settings.discount.asset
     let name = NaiveName(account: view.account, asset: asset)
     let terms = view.extras.discount
     let free = balances[name]?.free ?? 0
     let lowerRate = Int128(isMaker ? terms.maker : terms.taker)
     if asset.value != 0, terms.isOn,
-      let lower = value(lowerRate, in: asset, quantity, quote, s, stamp),
-      lower <= free, isMaker || lower <= feeBudget ?? lower
+      let exact = exactValue(lowerRate, in: asset, quantity, quote, s, stamp),
+      case let lower = increase(totals[1], by: exact), lower <= free,
+      isMaker || lower <= feeBudget ?? lower
     {
       fee = NaiveFee(amount: lower, asset: asset, rate: lowerRate)
+      symbols[s].exactFees[view.id] = [totals[0], totals[1] + exact]
       if !isMaker, let budget = feeBudget { feeBudget = budget - lower }
+    } else {
+      let balance = balances[NaiveName(account: view.account, asset: fee.asset)]?.free ?? 0
+      let roundsDown =
+        view.side == .buy && symbols[s].isCoarse(at: view.price > 0 ? view.price : price)
+      let due =
+        roundsDown
+        ? (totals[0] + received * rate) / 100_000_000 - totals[0] / 100_000_000
+        : increase(totals[0], by: received * rate)
+      fee.amount = min(due, balance)
+      symbols[s].exactFees[view.id] = [totals[0] + received * rate, totals[1]]
     }
     let payer = NaiveName(account: view.account, asset: fee.asset)
     balances[payer, default: NaiveBalance()].free -= fee.amount
@@ -108,37 +122,36 @@ extension NaiveExchange {
     return fee
   }
 
-  /// Returns the value of a fraction of a trade in `asset`.
-  func value(
+  /// Returns the value of a fraction of a trade in `asset`, in hundred-millionths of a unit.
+  func exactValue(
     _ rate: Int128, in asset: AssetID, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
   ) -> Int128? {
     let info = symbols[s].info
-    if info.base == asset { return Self.floorDivide(quantity * rate, 100_000_000) }
-    if info.quote == asset { return Self.floorDivide(quote * rate, 100_000_000) }
-    let amounts = [(info.quote, quote), (info.base, quantity)]
+    if info.base == asset { return quantity * rate }
+    let amounts = [(info.quote, quote * rate), (info.base, quantity * rate)]
     for (other, amount) in amounts {
-      if let fee = direct(rate, other, amount, to: asset, stamp) { return fee }
+      if let fee = direct(other, amount, to: asset, stamp) { return fee }
     }
     for (other, amount) in amounts {
       for (place, symbol) in symbols.enumerated() where symbol.info.base == other {
         guard let price = usablePrice(place, stamp) else { continue }
         let worth = Self.floorDivide(amount * price, symbol.unit)
-        if let fee = direct(rate, symbol.info.quote, worth, to: asset, stamp) { return fee }
+        if let fee = direct(symbol.info.quote, worth, to: asset, stamp) { return fee }
       }
     }
     return nil
   }
 
-  /// Converts a fraction of an amount using the direct market between its asset and `asset`.
-  private func direct(
-    _ rate: Int128, _ other: AssetID, _ amount: Int128, to asset: AssetID, _ stamp: Int64
-  ) -> Int128? {
-    if other == asset { return Self.floorDivide(amount * rate, 100_000_000) }
+  /// Converts an amount using the direct market between its asset and `asset`.
+  private func direct(_ other: AssetID, _ amount: Int128, to asset: AssetID, _ stamp: Int64)
+    -> Int128?
+  {
+    if other == asset { return amount }
     let market = symbols.firstIndex {
       $0.info.base == asset && $0.info.quote == other
     }
     guard let market, let price = usablePrice(market, stamp) else { return nil }
-    return Self.floorDivide(amount * rate * symbols[market].unit, 100_000_000 * price)
+    return Self.floorDivide(amount * symbols[market].unit, price)
   }
 
   /// Returns the average price, unless the market averages over minutes and has not traded for more

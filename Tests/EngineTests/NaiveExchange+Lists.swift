@@ -19,7 +19,7 @@ extension NaiveExchange {
     let pair = list.kind == .oco ? list.legs : Array(list.legs.dropFirst())
     if pair.count == 2 {
       try checkRelation(
-        pair, last: list.kind == .oco ? symbols[s].pricedTrades.last?.price ?? 0 : 0)
+        pair, now: list.kind == .oco ? symbols[s].pricesForNewStops : nil)
     }
     try checkCounts(
       list.account, s, stamp, resting: list.legs.count, orders: UInt32(list.legs.count))
@@ -46,7 +46,10 @@ extension NaiveExchange {
     let (rates, quantity) = (
       rates(list.account, .buy, symbols[s].info, stamp), list.legs[0].quantity
     )
-    let fee = Int128(quantity) * Int128(max(rates.maker, rates.taker)) / 100_000_000
+    let exact = Int128(quantity) * Int128(max(rates.maker, rates.taker))
+    let fee =
+      symbols[s].isCoarse(at: list.legs[0].price)
+      ? exact / 100_000_000 : Self.ceilDivide(exact, 100_000_000)
     if list.kind.passesProceeds, Int128(quantity) - fee < symbols[s].info.filters.stepSize {
       throw .filterLotSize
     }
@@ -100,11 +103,11 @@ extension NaiveExchange {
     }
   }
 
-  private func checkRelation(_ pair: [PlaceOrder], last: Int64) throws(Rejection) {
+  private func checkRelation(_ pair: [PlaceOrder], now: ClosedRange<Int64>?) throws(Rejection) {
     let prices = pair.map { $0.type == .limitMaker ? $0.price : $0.conditional.stopPrice }
     if prices[0] > 0, prices[1] > 0, prices[0] <= prices[1] { throw .pricesNotRelated }
-    if last > 0, prices[0] > 0, prices[0] <= last { throw .pricesNotRelated }
-    if last > 0, prices[1] > 0, prices[1] >= last { throw .pricesNotRelated }
+    if let now, prices[0] > 0, prices[0] <= now.lowerBound { throw .pricesNotRelated }
+    if let now, prices[1] > 0, prices[1] >= now.upperBound { throw .pricesNotRelated }
   }
 
   private mutating func execute(
@@ -314,7 +317,7 @@ extension NaiveExchange {
   mutating func replace(_ replace: CancelReplace, _ stamp: Int64) throws(Rejection) -> Replaced {
     let order = replace.order
     let s = Int(order.symbol.value) - 1
-    try checkStatus(s, for: order.type.isParked ? order : nil)
+    try checkStatus(s, for: order)
     if settings.disabledFeatures.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
     if replace.mode == .allOrNothing {

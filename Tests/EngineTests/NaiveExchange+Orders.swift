@@ -14,8 +14,8 @@ struct NaivePlan {
   var need: Int128 = 0
   var mode = SelfTradePrevention.none
   var range: NaiveRange
-  /// The middle of `range`, if that is the volatility band.
-  var centre: Int64?
+  /// Whether the funds of a triggered stop were checked fill by fill.
+  var isCosted = false
   var state = NaiveState.book
   var holdPrice: Int64 = 0
   var extreme: Int64 = 0
@@ -51,8 +51,7 @@ extension NaiveExchange {
   /// Runs the checks that depend on the book, the last price or the account's funds.
   func plan(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) -> NaivePlan {
     var order = order
-    var plan = rangedPlan(
-      order.side, Int128(order.quantity), limit: order.type.isMarket ? 0 : order.price, s, stamp)
+    var plan = rangedPlan(order, s, stamp)
     plan.mode = order.selfTradePrevention ?? symbols[s].info.selfTrade.standard
     if order.type.isParked {
       try checkWaitingPeg(order, s, stamp)
@@ -73,7 +72,8 @@ extension NaiveExchange {
       }
       plan.state = .called
     }
-    if order.type == .limitMaker, let best = symbols[s].queue(order.side.opposite).first,
+    if order.type == .limitMaker, plan.state != .called,
+      let best = symbols[s].queue(order.side.opposite).first,
       crosses(order.side, order.price, best.view.price)
     {
       throw .wouldTakeImmediately
@@ -134,10 +134,6 @@ extension NaiveExchange {
     let isOutOfRange = (left > 0 || plan.exhaustedBook) && isOutOfRange(view.side, plan, s)
     let rests = view.type == .limitMaker || (view.type.hasLimit && view.timeInForce == .gtc)
     if left > 0, rests, !isOutOfRange, view.status != .expiredInMatch { return rest(view, left, s) }
-    let joins = rests && ownCrossed(view.account, view.side, plan.price, plan.mode, s).isEmpty
-    if left > 0, isOutOfRange, joins, halts(view, plan, s, stamp) {
-      return join(view, left, s)
-    }
     if view.status != .filled, view.status != .expiredInMatch {
       view.status = .expired
       view.updatedAt = stamp
@@ -165,15 +161,18 @@ extension NaiveExchange {
     legEnded(view, s, stamp)
   }
 
-  func averagePrice(_ s: Int, _ stamp: Int64) -> Int128? {
+  /// Without a trade in the period, returns the last price, unless `needsTrade`.
+  func averagePrice(_ s: Int, _ stamp: Int64, needsTrade: Bool = false) -> Int128? {
     guard let last = symbols[s].pricedTrades.last else { return nil }
     let minutes = Int64(symbols[s].info.filters.averagePriceMinutes)
     let now = stamp / 60_000_000
     let recent = symbols[s].pricedTrades.drop { now - $0.stamp / 60_000_000 >= minutes }
-    guard let high = recent.map(\.price).max() else { return Int128(last.price) }
+    guard let high = recent.map(\.price).max() else {
+      return needsTrade && minutes > 0 ? nil : Int128(last.price)
+    }
     let average =
       recent.map(\.quote).reduce(0, +) * symbols[s].unit / recent.map(\.base).reduce(0, +)
-    return min(average, Int128(high))
+    return min(max(average, Int128(recent.map(\.price).min() ?? 0)), Int128(high))
   }
 
   func checkCounts(
@@ -245,8 +244,9 @@ extension NaiveExchange {
       {
         taken += step
       }
-      budget -= symbols[s].quote(
-        visit.price, taken, completesOnlyBuy: order.side == .sell && taken == visit.order.left)
+      let mayRoundUp =
+        taken == visit.order.left && symbols[s].isLossy(visit.price, taken, up: false)
+      budget -= symbols[s].quote(visit.price, taken, up: order.side == .buy || mayRoundUp)
       total += taken
       if taken < visit.quantity {
         plan.exhaustedBook = false
@@ -293,9 +293,7 @@ extension NaiveExchange {
         } else {
           left -= taken
         }
-        needed += symbols[s].quote(
-          visit.price, taken,
-          completesOnlyBuy: !isPrevented && left == 0 && taken < visit.order.left)
+        needed += symbols[s].quote(visit.price, taken, up: !isPrevented)
       }
     }
     if needed > free { throw .insufficientBalance }

@@ -1,45 +1,119 @@
-// The naive engine's anchors, triggered stops and rounding.
+// The naive engine's marks, triggered stops and rounding.
 
 import Engine
 import Schema
 
-struct NaiveAnchor {
-  var price: Int64 = 0
-  var staleMinutes = 0
-  var minute: Int64
-  var firstTrade: Int64 = 0
-  /// The best prices after each command of the minute, or `nil` if they were missing or too far apart.
-  var quotes: [(stamp: Int64, prices: ClosedRange<Int64>?)] = []
-  var extensions = 0
-  var uncrossedSince: Int64?
+/// A mark with its whole history. Its prices have 20 binary places.
+struct NaiveMark {
+  static let one: Int128 = 1 << 20
+
+  var marketPrice: Int64
+  var value: Int128
+  private var moves: [(from: Int128, isFall: Bool, stamp: Int64)] = []
+
+  init(_ price: Int64) { (marketPrice, value) = (price, Int128(price) * Self.one) }
+
+  mutating func follow(_ price: Int64, _ stamp: Int64) {
+    marketPrice = price
+    moves.removeAll { stamp - $0.stamp > 2_000_000 }
+    // A move counts as long as the last one in its direction within the same 20 ms.
+    let recent = moves.filter { move in
+      moves.contains {
+        $0.isFall == move.isFall && $0.stamp / 20_000 == move.stamp / 20_000
+          && stamp - $0.stamp < 1_000_000
+      }
+    }
+    let high = recent.filter(\.isFall).map(\.from).reduce(value, max)
+    let low = recent.filter { !$0.isFall }.map(\.from).reduce(value, min)
+    let floor = min(value, NaiveExchange.ceilDivide(high * 98, 100))
+    let new = min(max(Int128(price) * Self.one, floor), max(value, low * 100 / 98))
+    if new != value { moves.append((value, new < value, stamp)) }
+    value = new
+  }
 }
 
 extension NaiveSymbol {
-  var width: Int128 { Int128(info.filters.rules.volatilityBand) }
   var tick: Int128 { Int128(info.filters.tickSize) }
 
-  /// Returns a collar, or `nil` for the last one.
-  func collar(_ index: Int, around price: Int64) -> NaiveRange? {
-    guard index < 5, price > 0 else { return nil }
-    let factor = (0..<index).reduce(10_000 + 2 * width) { factor, _ in factor * factor / 10_000 }
-    return NaiveRange(
-      low: NaiveExchange.ceilDivide(Int128(price) * 10_000, factor),
-      high: Int128(price) * factor / 10_000)
+  /// The last price and the mark, in ascending order.
+  var stopPrices: ClosedRange<Int64>? {
+    guard let last = pricedTrades.last?.price, let mark = mark?.value else { return nil }
+    return min(
+      last, Int64(mark / NaiveMark.one))...max(
+        last, Int64(NaiveExchange.ceilDivide(mark, NaiveMark.one)))
   }
 
-  func isLossy(_ price: Int64, _ quantity: Int128) -> Bool {
-    let exact = Int128(price) * quantity
-    return exact / unit * unit * 1_000 < exact * 998
+  var pricesForNewStops: ClosedRange<Int64>? {
+    guard let last = pricedTrades.last?.price, let mark = mark?.value else { return nil }
+    let both = [Int128(last) * NaiveMark.one, mark].sorted()
+    return both[0] * 100 >= both[1] * 98 ? last...last : stopPrices
   }
 
-  func quote(_ price: Int64, _ quantity: Int128, completesOnlyBuy: Bool) -> Int128 {
-    Int128(price) * quantity / unit + (completesOnlyBuy && isLossy(price, quantity) ? 1 : 0)
+  /// Records a trade. `quote` is its amount.
+  mutating func record(_ price: Int64, _ quantity: Int128, _ quote: Int128, _ stamp: Int64) {
+    if pricedTrades.isEmpty { mark = NaiveMark(price) }
+    mark?.follow(price, stamp)
+    nextTrade += 1
+    trades.append((stamp, price, quantity, quote))
+    uncheckedPrices += [stopPrices].compactMap { $0 }
+  }
+
+  /// Moves the mark without a trade. Unless `timePasses`, only a quote beyond the market price does.
+  mutating func moveMark(timePasses: Bool, _ stamp: Int64) {
+    guard info.status == .trading, let old = stopPrices, let before = mark?.marketPrice else {
+      return
+    }
+    let (bid, ask) = (queue(.buy).first?.view.price, queue(.sell).first?.view.price)
+    let price = min(max(before, bid ?? 0), ask ?? .max)
+    if timePasses || price != before { mark?.follow(price, stamp) }
+    if let new = stopPrices, new.clamped(to: old) != old { uncheckedPrices.append(new) }
+  }
+
+  /// Returns the worst price within the slippage limit of `price`, which has binary places.
+  func worst(_ side: Side, from price: Int128) -> Int128 {
+    let slip = max(price * Int128(info.filters.rules.slippageLimit) / 10_000, tick * NaiveMark.one)
+    return side == .buy
+      ? (price + slip) / NaiveMark.one
+      : NaiveExchange.ceilDivide(max(1, price - slip), NaiveMark.one)
+  }
+
+  /// Returns whether rounding costs the taker of a resting order on `side` more than 0.2 %.
+  func isLossy(_ price: Int64, _ quantity: Int128, of side: Side) -> Bool {
+    isLossy(price, quantity, up: false) || side == .sell && isLossy(price, quantity, up: true)
+  }
+
+  func isLossy(_ price: Int64, _ quantity: Int128, up: Bool) -> Bool {
+    loss(price, quantity, up: up) * 1_000 > Int128(price) * quantity * 2
+  }
+
+  /// Returns whether a unit of the base asset is worth more than a tenth of the quote asset.
+  func isCoarse(at price: Int64) -> Bool {
+    let quoteUnit: Int128 = info.quote == World.base ? 10_000 : 100
+    return Int128(price) * 10 > unit * quoteUnit
+  }
+
+  private func loss(_ price: Int64, _ quantity: Int128, up: Bool) -> Int128 {
+    abs(quote(price, quantity, up: up) * unit - Int128(price) * quantity)
+  }
+
+  /// Returns the amount of a fill that completes a resting order. The taker gets back each whole unit that it has lost.
+  mutating func quote(completing price: Int64, _ quantity: Int128, _ taker: OrderView) -> Int128 {
+    let isUp = taker.side == .buy
+    guard isLossy(price, quantity, up: isUp) else { return quote(price, quantity, up: isUp) }
+    let before = losses[taker.id] ?? 0
+    let after = before + loss(price, quantity, up: isUp)
+    losses[taker.id] = after
+    return quote(price, quantity, up: after / unit > before / unit ? !isUp : isUp)
+  }
+
+  func quote(_ price: Int64, _ quantity: Int128, up: Bool) -> Int128 {
+    (Int128(price) * quantity + (up ? unit - 1 : 0)) / unit
   }
 
   /// Returns the quantity that an order shows with a full slice.
   func slice(of order: NaiveOrder) -> Int128 {
     var slice = Int128(order.view.extras.terms.icebergQuantity)
-    if isLossy(order.view.price, slice) {
+    if isLossy(order.view.price, slice, of: order.view.side) {
       let step = Int128(info.filters.stepSize)
       slice = NaiveExchange.ceilDivide(500 * unit, Int128(order.view.price) * step) * step
     }
@@ -55,131 +129,48 @@ extension NaiveSymbol {
 extension NaiveExchange {
   func free(_ view: OrderView) -> Int128 { balances[held(view)]?.free ?? 0 }
 
-  // MARK: Anchors
-
-  /// Gives exactly the symbols with a band an anchor, and records their quotes.
-  mutating func watchAnchors(_ stamp: Int64) {
-    for s in symbols.indices {
-      let symbol = symbols[s]
-      if symbol.width == 0 {
-        symbols[s].anchor = nil
-      } else if symbol.anchor == nil {
-        let call = symbol.info.status == .auction ? symbol.info.schedule.auction : nil
-        symbols[s].anchor = NaiveAnchor(
-          minute: stamp / 60_000_000, extensions: call?.cause == .extendedVolatility ? 1 : 0)
-        var price = call?.reference ?? 0
-        if price == 0, symbol.info.status != .break { price = Int64(averagePrice(s, stamp) ?? 0) }
-        setAnchor(s, price)
-      }
-      var prices: ClosedRange<Int64>?
-      if symbol.info.status == .trading, let bid = symbol.queue(.buy).first?.view.price,
-        let ask = symbol.queue(.sell).first?.view.price,
-        Int128(ask - bid) <= max(symbol.tick, Int128(bid) * 2 * symbol.width / 10_000)
-      {
-        prices = bid...ask
-      }
-      symbols[s].anchor?.quotes.append((stamp, prices))
-    }
-  }
-
-  mutating func setAnchor(_ s: Int, _ price: Int64) {
-    guard var anchor = symbols[s].anchor else { return }
-    (anchor.price, anchor.staleMinutes, anchor.quotes) = (price, 0, [])
-    anchor.firstTrade = symbols[s].nextTrade
-    symbols[s].anchor = anchor
-  }
-
-  mutating func moveAnchor(_ s: Int, _ stamp: Int64) {
-    let symbol = symbols[s]
-    guard var anchor = symbol.anchor, anchor.minute < stamp / 60_000_000 else { return }
-    let end = (anchor.minute + 1) * 60_000_000
-    if anchor.price > 0, symbol.isInVolatilityCall { anchor.staleMinutes += 1 }
-    if anchor.price > 0, symbol.info.status == .trading {
-      let hasTraded = symbol.nextTrade > anchor.firstTrade
-      var target = hasTraded ? Int64(averagePrice(s, end - 1) ?? 0) : anchor.price
-      let spans = zip(anchor.quotes, anchor.quotes.dropFirst().map(\.stamp) + [end])
-      let quotedFor = spans.reduce(0) { $0 + ($1.0.prices == nil ? 0 : $1.1 - $1.0.stamp) }
-      let quotes = quotedFor > 30_000_000 ? anchor.quotes.compactMap(\.prices).last : nil
-      if let quotes { target = min(max(target, quotes.lowerBound), quotes.upperBound) }
-      let step = Int64(max(symbol.tick, Int128(anchor.price) * symbol.width / 10_000))
-      anchor.price = min(max(target, anchor.price - step), anchor.price + step)
-      let isConfirmed = hasTraded || quotes != nil && anchor.price == target
-      anchor.staleMinutes = isConfirmed ? 0 : anchor.staleMinutes + 1
-    }
-    (anchor.minute, anchor.firstTrade, anchor.quotes) = (stamp / 60_000_000, symbol.nextTrade, [])
-    symbols[s].anchor = anchor
-  }
-
-  mutating func apply(_ command: ProtectSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
-    let (s, new) = (Int(command.symbol.value) - 1, command.protection)
-    var filters = symbols[s].info.filters
-    (filters.rules.volatilityBand, filters.rules.maxAlgoOrders) = (
-      new.volatilityBand, new.maxAlgoOrders
-    )
-    (filters.rules.maxIcebergOrders, filters.rules.maxOrderLists) = (
-      new.maxIcebergOrders, new.maxOrderLists
-    )
-    _ = try applySetting(
-      .setSymbolFilters(SetSymbolFilters(symbol: command.symbol, filters: filters)))
-    symbols[s].info.selfTrade.standard = new.selfTrade
-    symbols[s].info.selfTrade.allowed |= 1 << new.selfTrade.rawValue
-    watchAnchors(stamp)
-    if new.anchor > 0 { setAnchor(s, new.anchor) }
-    return .done
-  }
-
-  /// Returns whether a protected market's PERCENT_PRICE has widened to include the price.
-  func isWidened(to price: Int64, _ s: Int) -> Bool {
-    guard let anchor = symbols[s].anchor else { return false }
-    let next = symbols[s].isInVolatilityCall ? anchor.extensions + 1 : -1
-    let index = max(anchor.staleMinutes - 1, next)
-    return index >= 0 && symbols[s].collar(index, around: anchor.price)?.contains(price) != false
-  }
-
   // MARK: Takers
 
-  /// Returns a plan with the range of prices in which an order can trade.
-  func rangedPlan(_ side: Side, _ quantity: Int128, limit: Int64, _ s: Int, _ stamp: Int64)
-    -> NaivePlan
-  {
-    var plan = NaivePlan(quantity: quantity, price: limit, range: executionRange(side, s, stamp))
+  /// Returns a plan with the range of prices in which a new order can trade.
+  func rangedPlan(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) -> NaivePlan {
+    var plan = NaivePlan(
+      quantity: Int128(order.quantity), price: order.type.isMarket ? 0 : order.price,
+      range: executionRange(order.side, s, stamp))
+    guard order.type == .market else { return plan }
     let symbol = symbols[s]
-    guard var centre = symbol.anchor?.price else { return plan }
-    if centre == 0 { centre = symbol.queue(side.opposite).first?.view.price ?? 0 }
-    guard centre > 0 else { return plan }
-    plan.range = NaiveRange(
-      low: Self.ceilDivide(Int128(centre) * (10_000 - symbol.width), 10_000 * symbol.tick)
-        * symbol.tick,
-      high: Int128(centre) * (10_000 + symbol.width) / (10_000 * symbol.tick) * symbol.tick)
-    plan.centre = centre
+    let best = Side.allCases.compactMap { symbol.queue($0).first?.view.price }
+    let midpoint = best.count == 2 ? Int128(best[0] + best[1]) * NaiveMark.one / 2 : nil
+    guard let mark = symbol.pricedTrades.isEmpty ? midpoint : symbol.mark?.value else {
+      plan.range.high = 0
+      return plan
+    }
+    if order.side == .buy {
+      plan.range.high = min(plan.range.high, symbol.worst(.buy, from: mark))
+    } else {
+      plan.range.low = max(plan.range.low, symbol.worst(.sell, from: mark))
+    }
     return plan
   }
 
-  /// Returns the price at which the taker can trade with a resting order, if any.
-  func price(with maker: OrderView, _ plan: NaivePlan, _ s: Int) -> Int64? {
-    var price = Int128(maker.price)
-    if symbols[s].anchor != nil, maker.type.isParked, maker.extras.terms.icebergQuantity == 0 {
-      price = maker.side == .sell ? max(price, plan.range.low) : min(price, plan.range.high)
-    }
-    let isAllowed = plan.price == 0 || crosses(maker.side.opposite, plan.price, Int64(price))
-    return isAllowed && plan.range.contains(Int64(price)) ? Int64(price) : nil
+  /// Returns whether the taker can trade with a resting order.
+  func reaches(_ maker: OrderView, _ plan: NaivePlan) -> Bool {
+    plan.range.contains(maker.price)
+      && (plan.price == 0 || crosses(maker.side.opposite, plan.price, maker.price))
   }
 
-  /// Returns the slices that the taker can reach, with their trade prices.
+  /// Returns the slices that the taker can reach.
   func visits(_ side: Side, _ plan: NaivePlan, _ s: Int) -> [(
     order: NaiveOrder, quantity: Int128, price: Int64
   )] {
-    symbols[s].visits(side.opposite).map {
-      ($0.order, $0.quantity, price(with: $0.order.view, plan, s) ?? 0)
+    symbols[s].visits(side.opposite).prefix { reaches($0.order.view, plan) }.map {
+      ($0.order, $0.quantity, $0.order.view.price)
     }
-    .prefix { $0.2 > 0 }
   }
 
   /// Returns whether the range alone keeps the taker from the best resting order.
   func isOutOfRange(_ side: Side, _ plan: NaivePlan, _ s: Int) -> Bool {
     guard let best = symbols[s].queue(side.opposite).first?.view else { return false }
-    return (plan.price == 0 || crosses(side, plan.price, best.price))
-      && price(with: best, plan, s) == nil
+    return (plan.price == 0 || crosses(side, plan.price, best.price)) && !reaches(best, plan)
   }
 
   // MARK: Triggered stops
@@ -191,29 +182,44 @@ extension NaiveExchange {
     {
       return price
     }
-    if view.price > 0 || view.type.isMarket && symbols[s].anchor == nil { return view.price }
-    let (reach, delta) = (
-      view.type.isMarket ? 2 * symbols[s].width : 0, Int128(terms.trailingDelta)
-    )
-    if view.side == .sell {
-      let trigger =
-        delta == 0 ? Int128(terms.stopPrice) : Int128(stop.extreme) * (10_000 - delta) / 10_000
-      return Int64(Self.ceilDivide(trigger * (10_000 - reach), 10_000 * tick) * tick)
+    if view.price > 0 { return view.price }
+    let (delta, extreme) = (Int128(terms.trailingDelta), Int128(stop.extreme))
+    var price = Int128(terms.stopPrice)
+    if delta > 0 {
+      price =
+        view.side == .sell
+        ? extreme * (10_000 - delta) / 10_000 : Self.ceilDivide(extreme * (10_000 + delta), 10_000)
     }
-    let trigger =
-      delta == 0
-      ? Int128(terms.stopPrice) : Self.ceilDivide(Int128(stop.extreme) * (10_000 + delta), 10_000)
-    return Int64(trigger * (10_000 + reach) / (10_000 * tick) * tick)
+    if view.type.isMarket { price = symbols[s].worst(view.side, from: price * NaiveMark.one) }
+    return Int64((view.side == .sell ? Self.ceilDivide(price, tick) : price / tick) * tick)
+  }
+
+  /// Returns the first unfilled stop that can trade now, or can join the running call.
+  func nextUnfilled(_ s: Int) -> OrderID? {
+    let status = symbols[s].info.status
+    let ready = symbols[s].orders.filter { $0.state == .unfilled }.map(\.view).filter { stop in
+      guard status == .trading else { return status == .auction }
+      let best = symbols[s].queue(stop.side.opposite).first?.view.price
+      return best.map { crosses(stop.side, stop.price, $0) } ?? false
+    }
+    func rank(_ view: OrderView) -> (UInt8, Int64, OrderID) {
+      (view.side.rawValue, view.side == .buy ? -view.price : view.price, view.id)
+    }
+    return ready.min { rank($0) < rank($1) }?.id
   }
 
   mutating func runStop(_ id: OrderID, _ s: Int, _ stamp: Int64) {
+    lock(id, s, -1)
     let stop = symbols[s].orders[symbols[s].index(of: id)]
+    symbols[s].orders[symbols[s].index(of: id)].state = .pending
     var (view, left) = (stop.view, stop.left)
-    (view.price, view.status, view.updatedAt, view.workingAt) = (
-      limit(of: stop, s), .new, stamp, stamp
-    )
-    events.append(.orderTriggered(view))
-    var plan = rangedPlan(view.side, left, limit: view.price, s, stamp)
+    if stop.state == .fired {
+      (view.price, view.status, view.updatedAt, view.workingAt) = (
+        limit(of: stop, s), .new, stamp, stamp
+      )
+      events.append(.orderTriggered(view))
+    }
+    var plan = NaivePlan(quantity: left, price: view.price, range: NaiveRange(low: 0, high: .max))
     plan.mode = view.selfTradePrevention
     if symbols[s].info.status == .trading {
       limitToFunds(view, &plan, s)
@@ -225,28 +231,22 @@ extension NaiveExchange {
       }
       left += plan.unfunded
     }
-    let isBlocked = isOutOfRange(view.side, plan, s)
-    if left > 0, view.price > 0, view.timeInForce == .gtc, plan.unfunded == 0,
-      !isBlocked || symbols[s].anchor != nil
-    {
+    if left > 0, view.timeInForce == .gtc, plan.unfunded == 0 {
       return keepOpen(view, left, plan, s, stamp)
     }
     if left > 0 {
       (view.status, view.updatedAt) = (.expired, stamp)
       view.expiryReason =
-        isBlocked
-        ? .executionRulePriceRangeExceeded
-        : plan.unfunded > 0
-          ? .insufficientFunds
-          : view.price == 0
-            ? .insufficientLiquidity : view.timeInForce == .fok ? .unfilledFOK : .unfilledIOC
+        plan.unfunded > 0
+        ? .insufficientFunds : view.timeInForce == .fok ? .unfilledFOK : .unfilledIOC
     }
     finish(view, s, stamp)
   }
 
   private func limitToFunds(_ view: OrderView, _ plan: inout NaivePlan, _ s: Int) {
     plan.need = hold(view, plan.quantity)
-    guard view.side == .buy else { return }
+    guard view.side == .buy, plan.need > free(view) else { return }
+    plan.isCosted = true
     var (left, funds) = (plan.quantity, free(view))
     for visit in visits(.buy, plan, s) where left > 0 && plan.unfunded == 0 {
       let wanted = min(left, visit.quantity)
@@ -258,11 +258,11 @@ extension NaiveExchange {
         continue
       }
       let taken = min(wanted, symbols[s].affordable(funds, at: visit.price))
-      (left, funds) = (left - taken, funds - Int128(visit.price) * taken / symbols[s].unit)
+      (left, funds) = (left - taken, funds - symbols[s].quote(visit.price, taken, up: true))
       if taken < wanted { plan.unfunded = left }
     }
     plan.quantity -= plan.unfunded
-    plan.need = view.price > 0 ? hold(view, plan.quantity) : free(view) - funds + 1
+    plan.need = max(hold(view, plan.quantity), free(view) - funds + 1)
   }
 
   private mutating func keepOpen(
@@ -276,15 +276,17 @@ extension NaiveExchange {
     if left < wanted {
       view = lower(view.id, view.quantity - Int64(wanted - left), nil, s, stamp).order
     }
-    let isBeyond = view.side == .sell ? view.price < plan.range.low : view.price > plan.range.high
-    let needsHalt = symbols[s].anchor != nil && (isBeyond || isOutOfRange(view.side, plan, s))
-    guard needsHalt || symbols[s].info.status == .auction else { return rest(view, left, s) }
+    guard symbols[s].info.status == .auction else {
+      guard view.type.isMarket else { return rest(view, left, s) }
+      symbols[s].orders[symbols[s].index(of: view.id)] = NaiveOrder(
+        view: view, left: left, state: .unfilled)
+      return lock(view.id, s, 1)
+    }
     while left > 0, var own = ownCrossed(view.account, view.side, view.price, plan.mode, s).first {
       if own.state == .called { own.shown = own.left }
       prevent(&view, &left, own, own.view.price, plan, s, stamp)
     }
     if left == 0 { return finish(view, s, stamp) }
-    if symbols[s].info.status == .trading { beginHalt(plan, s, stamp) }
     join(view, left, s)
   }
 

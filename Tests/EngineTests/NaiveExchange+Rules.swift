@@ -12,7 +12,11 @@ struct NaiveRange {
 extension NaiveExchange {
   mutating func applySetting(_ command: Command) throws(Rejection) -> Reply {
     switch command {
-    case .setSymbolFilters(let set):
+    case .setSymbolFilters(var set):
+      if set.filters.rules.slippageLimit == 0 {
+        set.filters.rules.slippageLimit =
+          symbols[Int(set.symbol.value) - 1].info.filters.rules.slippageLimit
+      }
       try check(set.filters, symbols[Int(set.symbol.value) - 1])
       symbols[Int(set.symbol.value) - 1].info.filters = set.filters
     case .setAssetLimit(let set): orderMax[set.asset] = set.orderMax
@@ -28,12 +32,9 @@ extension NaiveExchange {
   }
 
   private func check(_ new: SymbolFilters, _ symbol: NaiveSymbol) throws(Rejection) {
-    let (old, band) = (symbol.info.filters, new.rules.volatilityBand)
-    if new.rules.maxPosition < 0 { throw .invalidDefinition }
-    for range in [new.rules.executionBid, new.rules.executionAsk] where band > 0 {
-      if (1...10_000 + band).contains(range.up) || range.down >= 10_000 - band {
-        throw .invalidDefinition
-      }
+    let old = symbol.info.filters
+    if new.rules.maxPosition < 0 || !(10...5_000).contains(new.rules.slippageLimit) {
+      throw .invalidDefinition
     }
     for (from, to) in [(old.tickSize, new.tickSize), (old.stepSize, new.stepSize)] where from != to
     {
@@ -69,7 +70,7 @@ extension NaiveExchange {
   }
 
   func band(_ band: PriceBand, _ s: Int, _ stamp: Int64) -> NaiveRange {
-    let reference = symbols[s].anchor.map { Int128($0.price) } ?? averagePrice(s, stamp) ?? 0
+    let reference = averagePrice(s, stamp, needsTrade: true) ?? 0
     guard reference > 0 else { return NaiveRange(low: 0, high: Int128(Int64.max)) }
     return NaiveRange(
       low: Self.ceilDivide(reference * Int128(band.down), 10_000),
@@ -101,7 +102,7 @@ extension NaiveExchange {
 
   func checkPercent(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) {
     let rules = symbols[s].info.filters.rules
-    if isWidened(to: order.price, s) || isActivating { return }
+    if isActivating { return }
     if !band(rules.percentPrice, s, stamp).contains(order.price) { throw .filterPercentPrice }
     let own = order.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
     if !band(own, s, stamp).contains(order.price) { throw .filterPercentPriceBySide }

@@ -53,7 +53,9 @@ extension NaiveExchange {
     let mains = [parents[a] ?? a, parents[b] ?? b]
     guard !tiers.schedule.tiers.isEmpty,
       ![a, mains[0]].contains(where: { isSelf($0, b) || isSelf($0, mains[1]) }),
-      var value = value(100_000_000, in: tiers.asset, quantity, quote, s, stamp)
+      var value = exactValue(100_000_000, in: tiers.asset, quantity, quote, s, stamp).map({
+        $0 / 100_000_000
+      })
     else { return }
     let kept = [
       (fees.taker.amount + min(0, fees.maker.amount), fees.taker.asset),
@@ -61,7 +63,7 @@ extension NaiveExchange {
     ]
     .filter { $0.0 > 0 }
     guard !kept.isEmpty else { return }
-    let isOfQuote = self.value(100_000_000, in: tiers.asset, 0, 1 << 40, s, stamp) != 0
+    let isOfQuote = exactValue(100_000_000, in: tiers.asset, 0, 1 << 40, s, stamp) != 0
     let other = isOfQuote ? symbols[s].info.base : symbols[s].info.quote
     value = limited(
       value, price, isOfQuote: isOfQuote, isPaid: kept.contains { $0.1 != other }, s,

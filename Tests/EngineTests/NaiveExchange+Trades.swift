@@ -18,29 +18,37 @@ extension NaiveExchange {
   ) {
     feeBudget = budget(view, plan)
     while left > 0, let maker = symbols[s].queue(view.side.opposite).first,
-      let price = price(with: maker.view, plan, s)
+      reaches(maker.view, plan)
     {
       if plan.mode != .none, isSelf(view.account, maker.view.account) {
-        prevent(&view, &left, maker, price, plan, s, stamp)
+        prevent(&view, &left, maker, maker.view.price, plan, s, stamp)
         if view.status == .expiredInMatch { break }
       } else {
         breakPair(maker.view, s, stamp)
-        trade(&view, &left, maker, price, plan.exhaustedBook || plan.unfunded > 0, s, stamp)
+        trade(&view, &left, maker, plan, s, stamp)
       }
     }
-    if view.executed > 0, symbols[s].anchor?.price == 0 { setAnchor(s, plan.centre ?? 0) }
   }
 
   private mutating func trade(
-    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ price: Int64,
-    _ exhaustedBook: Bool,
+    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ plan: NaivePlan,
     _ s: Int, _ stamp: Int64
   ) {
     var maker = candidate
+    let (price, exhaustedBook) = (maker.view.price, plan.exhaustedBook || plan.unfunded > 0)
     let quantity = min(left, maker.shown)
-    let (buys, sells) = view.side == .buy ? (left, maker.left) : (maker.left, left)
-    let quote = symbols[s].quote(
-      price, quantity, completesOnlyBuy: quantity == buys && quantity < sells)
+    var quote = symbols[s].quote(price, quantity, up: view.side == .buy)
+    let less = symbols[s].quote(price, quantity, up: false)
+    if less < quote, plan.price > 0, !plan.isCosted,
+      free(view) - quote < hold(view, left - quantity)
+    {
+      quote = less
+    } else if quantity == maker.left {
+      quote = symbols[s].quote(completing: price, quantity, view)
+    }
+    if less < quote, view.side == .buy, plan.price > 0 {
+      feeBudget = feeBudget.map { max(0, $0 - 1) }
+    }
     let before = hold(maker.view, maker.left)
     left -= quantity
     maker.left -= quantity
@@ -57,9 +65,7 @@ extension NaiveExchange {
     let released = before - hold(maker.view, maker.left)
     let fees = pay(view, maker.view, price, released, quantity, quote, s, stamp)
     let id = TradeID(symbols[s].nextTrade)
-    symbols[s].nextTrade += 1
-    symbols[s].trades.append((stamp, price, quantity, quote))
-    symbols[s].uncheckedPrices.append(price)
+    symbols[s].record(price, quantity, quote, stamp)
     report(
       Trade(
         symbol: view.symbol, id: id, price: price, quantity: Int64(quantity),
@@ -80,7 +86,7 @@ extension NaiveExchange {
     if maker.left == 0 {
       finish(maker.view, s, stamp)
     } else if symbols[s].info.status != .auction, maker.shown < maker.left,
-      maker.shown == 0 || symbols[s].isLossy(maker.view.price, maker.shown)
+      maker.shown == 0 || symbols[s].isLossy(maker.view.price, maker.shown, of: maker.view.side)
     {
       symbols[s].show(at)
     }

@@ -9,7 +9,7 @@ import Schema
 
 /// The state of an open order.
 enum NaiveState {
-  case book, waiting, following, fired, pending, called
+  case book, waiting, following, fired, pending, called, unfilled
 }
 
 struct NaiveOrder {
@@ -54,16 +54,25 @@ struct NaiveSymbol {
   var nextExecution: Int64 = 1
   var nextPosition = 1
   var depthUpdate: Int64 = 0
-  /// Trade prices not yet checked against waiting orders.
-  var uncheckedPrices: [Int64] = []
+  /// The values of `stopPrices` that have not been checked against waiting orders.
+  var uncheckedPrices: [ClosedRange<Int64>] = []
   var activations: [NaiveActivation] = []
   /// The reasons for which accepted orders failed on activation.
   var disarmedBy: Set<Rejection> = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
-  var anchor: NaiveAnchor?
-  /// The time of the running call's last indication, and whether the next entry ends the call without an auction.
+  /// It is meaningless while `pricedTrades` is empty.
+  var mark: NaiveMark?
+  /// The time of the running call's last indication.
   var indicatedAt: Int64 = 0
-  var endsEarly = false
+  /// Each order's exact commissions in hundred-millionths of a unit, in the received and the discount asset.
+  var exactFees: [OrderID: [Int128]] = [:]
+  /// What each order would have lost as the taker of tiny resting orders.
+  var losses: [OrderID: Int128] = [:]
+
+  var watchesPrices: Bool {
+    !activations.isEmpty
+      || orders.contains { [.waiting, .following, .fired, .unfilled].contains($0.state) }
+  }
 
   /// Returns one side's orders in matching priority.
   func queue(_ side: Side) -> [NaiveOrder] {
@@ -186,7 +195,6 @@ struct NaiveExchange {
   mutating func apply(_ command: Command, _ stamp: Int64) -> Reply {
     events = []
     let before = self
-    defer { watchAnchors(stamp) }
     do {
       switch command {
       case .placeOrder(let order): return .placed(try place(order, stamp))
@@ -213,7 +221,6 @@ struct NaiveExchange {
       case .startAuction(let start): return try apply(start, stamp)
       case .uncross(let uncross): return try apply(uncross, stamp)
       case .delistSymbol(let delist): return try apply(delist, stamp)
-      case .protectSymbol(let command): return try apply(command, stamp)
       case .setAccountDiscount(let set):
         counted.add(set.account, short: 0, stamp)
         return try applySetting(command)
@@ -267,6 +274,7 @@ struct NaiveExchange {
     let s = Int(cancel.symbol.value) - 1
     let (all, ended) = endAll(of: cancel.account, s, cancel.cancelClientOrderID, stamp)
     guard !all.isEmpty else { throw .noOpenOrders }
+    runActivations(s, stamp)
     return .cancelledAll(all, lists: ended)
   }
 
@@ -286,7 +294,6 @@ struct NaiveExchange {
         all.append(end(order, text, stamp))
       }
     }
-    if !own.isEmpty { runActivations(s, stamp) }
     return (all, ended)
   }
 
@@ -308,8 +315,8 @@ struct NaiveExchange {
   /// Applies an empty entry, which cancels the orders of accounts whose countdown expired.
   mutating func passTime(_ stamp: Int64) {
     events = []
-    for s in symbols.indices { moveAnchor(s, stamp) }
-    for s in symbols.indices where symbols[s].endsEarly { reopen(s) }
+    for s in symbols.indices { symbols[s].moveMark(timePasses: true, stamp) }
+    let watched = symbols.map(\.watchesPrices)
     runSchedules(stamp)
     let due = countdowns.filter { own in
       let isOutlasted = countdowns.contains {
@@ -329,8 +336,13 @@ struct NaiveExchange {
       }
     }
     explainCountdowns()
-    for s in symbols.indices { runActivations(s, stamp) }
-    watchAnchors(stamp)
+    for s in symbols.indices where !watched[s] || !symbols[s].watchesPrices {
+      symbols[s].uncheckedPrices = []
+    }
+    // The markets take turns to go first.
+    let busy = symbols.indices.filter(hasTriggerWork)
+    let first = Int(stamp) % max(1, busy.count)
+    for s in busy[first...] + busy[..<first] { runActivations(s, stamp) }
   }
 
   private mutating func explainCountdowns() {

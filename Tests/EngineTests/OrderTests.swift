@@ -12,6 +12,17 @@ import Testing
     return world
   }
 
+  /// Returns a market with the widest slippage limit, and the quote near 10,000 that a first market order needs.
+  private static func wideWorld(funds: Int64 = 1_000_000, step: Int64 = 1, quoting side: Side)
+    -> World
+  {
+    var filters = World.filters(step: step)
+    filters.rules.slippageLimit = 5_000
+    var world = world(filters: filters, funds: funds)
+    world.begin([World.limit(1, side, 10, at: side == .buy ? 9_999 : 10_001, id: "quote")])
+    return world
+  }
+
   @Test func `a buy order locks its full cost, rounded up, and a sell order its base quantity`() {
     var world = Self.world()
     world.run(World.limit(0, .buy, 3, at: 10_001, id: "a"))
@@ -45,18 +56,18 @@ import Testing
     #expect(world.balance(0, World.base) == (1_015_000, 0))
   }
 
-  @Test func `fees are taken from what each side receives, rounded down`() {
+  @Test func `fees are taken from what each side receives, rounded up`() {
     var world = World()
     world.begin(World.setUp(funds: 10_000_000, makerRate: 100_000, takerRate: 200_000))
     world.run(World.limit(1, .sell, 19_999, at: 10_000, id: "s"))
     world.run(World.limit(0, .buy, 19_999, at: 10_000, id: "b"))
-    #expect(world.balance(0, World.base).free == 10_000_000 + 19_999 - 39)
-    #expect(world.balance(1, World.quote).free == 10_000_000 + 19_999 - 19)
+    #expect(world.balance(0, World.base).free == 10_000_000 + 19_999 - 40)
+    #expect(world.balance(1, World.quote).free == 10_000_000 + 19_999 - 20)
     guard case .trade(let trade) = world.lastEvents[1] else {
       Issue.record("no trade")
       return
     }
-    #expect(trade.takerFee == 39 && trade.makerFee == 19 && trade.buyerIsMaker == false)
+    #expect(trade.takerFee == 40 && trade.makerFee == 20 && trade.buyerIsMaker == false)
   }
 
   @Test func `orders match in price-time priority`() {
@@ -129,34 +140,34 @@ import Testing
   }
 
   @Test func `a market buy requires exactly the funds that it would spend`() {
-    var world = Self.world(funds: 15)
+    var world = Self.wideWorld(funds: 14, quoting: .buy)
     world.run(World.limit(1, .sell, 10, at: 10_000, id: "s"))
-    world.run(World.limit(2, .sell, 10, at: 20_000, id: "t"))
+    world.run(World.limit(2, .sell, 10, at: 14_000, id: "t"))
     #expect(world.run(World.market(0, .buy, 13, id: "a")).rejection == .insufficientBalance)
     #expect(world.run(World.market(0, .buy, 12, id: "b")).placed?.order.status == .filled)
     #expect(world.balance(0, World.quote) == (1, 0))
   }
 
   @Test func `a market buy by quote quantity spends at most that quantity`() {
-    var world = Self.world(filters: World.filters(step: 10))
+    var world = Self.wideWorld(step: 10, quoting: .buy)
     world.run(World.limit(1, .sell, 100, at: 10_000, id: "s"))
-    world.run(World.limit(1, .sell, 100, at: 20_000, id: "t"))
-    let order = world.run(World.market(0, .buy, 0, quote: 159, id: "a")).placed?.order
-    #expect(order?.executed == 120 && order?.executedQuote == 140 && order?.status == .filled)
-    #expect(order?.quantity == 120 && order?.quoteOrderQuantity == 159)
+    world.run(World.limit(1, .sell, 100, at: 14_000, id: "t"))
+    let order = world.run(World.market(0, .buy, 0, quote: 141, id: "a")).placed?.order
+    #expect(order?.executed == 120 && order?.executedQuote == 128 && order?.status == .filled)
+    #expect(order?.quantity == 120 && order?.quoteOrderQuantity == 141)
     let rest = world.run(World.market(0, .buy, 0, quote: 500, id: "b")).placed?.order
     #expect(rest?.executed == 80 && rest?.status == .expired)
-    world.run(World.limit(1, .sell, 100, at: 20_000, id: "u"))
+    world.run(World.limit(1, .sell, 100, at: 14_000, id: "u"))
     #expect(
-      world.run(World.market(0, .buy, 0, quote: 19, id: "c")).rejection == .liquidityBelowLotSize)
+      world.run(World.market(0, .buy, 0, quote: 13, id: "c")).rejection == .liquidityBelowLotSize)
   }
 
   @Test func `a market sell by quote quantity receives at most that quantity`() {
-    var world = Self.world()
+    var world = Self.wideWorld(quoting: .sell)
     world.run(World.limit(1, .buy, 100, at: 10_000, id: "s"))
-    world.run(World.limit(1, .buy, 100, at: 5_000, id: "t"))
-    let order = world.run(World.market(0, .sell, 0, quote: 120, id: "a")).placed?.order
-    #expect(order?.executed == 140 && order?.executedQuote == 120 && order?.status == .filled)
+    world.run(World.limit(1, .buy, 100, at: 6_000, id: "t"))
+    let order = world.run(World.market(0, .sell, 0, quote: 130, id: "a")).placed?.order
+    #expect(order?.executed == 150 && order?.executedQuote == 130 && order?.status == .filled)
   }
 
   @Test(arguments: [SymbolStatus.halt, .break, .cancelOnly, .endOfDay])

@@ -16,11 +16,15 @@ struct PropertyRun: ~Copyable {
 
   private var lastTrade: [SymbolID: Int64] = [:]
   private var lastPrice: [SymbolID: Int64] = [:]
+  /// The last price when the current taker began to match.
+  private var rangeCentre: Int64?
   private var filled: [NaiveKey: Int64] = [:]
   private var open: [NaiveKey: OrderView] = [:]
   private var ended: Set<NaiveKey> = []
   private var book: [ScenarioLevel: Int64] = [:]
   private var status: [SymbolID: SymbolStatus] = [:]
+  /// Each order's exact commissions in hundred-millionths of a unit, without and with the discount.
+  private var exactFees: [NaiveKey: [Int64]] = [:]
   private var feesTaken: [AssetID: Int64] = [:]
   private var custody: [AssetID: Int64] = [:]
   private var counted = NaiveCounts()
@@ -107,6 +111,8 @@ struct PropertyRun: ~Copyable {
       case .withdrawalChanged(let withdrawal): watch(withdrawal)
       case .symbolChanged(let info):
         status[info.id] = info.status
+        // A relisted market has no reference price.
+        if info.schedule.firstPricedTrade > lastTrade[info.id] ?? 0 { lastPrice[info.id] = nil }
         infos[info.id] = info
       default: break
       }
@@ -140,7 +146,9 @@ struct PropertyRun: ~Copyable {
       fail(6, "\(trade)")
     }
     if trade.taker.type == .limitMaker { fail(15, "a LIMIT_MAKER took") }
-    if let reference = lastPrice[trade.symbol] {
+    if trade.taker.executed == trade.quantity { rangeCentre = lastPrice[trade.symbol] }
+    lastPrice[trade.symbol] = trade.price
+    if let reference = rangeCentre, !trade.taker.type.waitsForPrice {
       let (low, high) = trade.taker.side == .buy ? (9_000, 10_040) : (9_960, 11_000)
       if trade.price * 10_000 > reference * Int64(high)
         || trade.price * 10_000 < reference * Int64(low)
@@ -167,6 +175,11 @@ struct PropertyRun: ~Copyable {
     }
   }
 
+  /// Returns by how much an exact commission raises an order's total, rounded up.
+  static func fee(_ exact: Int64, after total: Int64) -> Int64 {
+    (total + exact + 99_999_999) / 100_000_000 - (total + 99_999_999) / 100_000_000
+  }
+
   // Checks a commission. In the received asset it is the sum of all rates. In the discount asset
   // (QUOTE) it is 75 % of the standard rate, plus tax.
   private mutating func watch(
@@ -189,7 +202,10 @@ struct PropertyRun: ~Copyable {
     let isLower = pays && asset == World.quote
     let rate: Int64 = isMaker ? (isLower ? 3_750_000 : 4_000_000) : isLower ? 4_500_000 : 5_000_000
     let amount = isLower ? trade.quoteQuantity : received
-    if fee != amount * rate / 100_000_000 { fail(33, "\(fee) on \(amount)") }
+    let (key, at) = (NaiveKey(symbol: view.symbol, id: view.id), isLower ? 1 : 0)
+    let total = exactFees[key]?[at] ?? 0
+    exactFees[key, default: [0, 0]][at] += amount * rate
+    if fee != Self.fee(amount * rate, after: total) { fail(33, "\(fee) on \(amount)") }
     if !isPlain { paidSo += 1 }
   }
 
@@ -238,9 +254,6 @@ struct PropertyRun: ~Copyable {
         fail(15, "an order rests that must not")
       }
       watch(placed.counts, order.account)
-    }
-    for event in world.lastEvents {
-      if case .trade(let trade) = event { lastPrice[trade.symbol] = trade.price }
     }
     guard case .cancelOrder(let cancel) = command, let id = cancel.orderID,
       cancel.originalClientOrderID.isEmpty, cancel.restriction == .none,

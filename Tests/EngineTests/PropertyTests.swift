@@ -69,6 +69,7 @@ import Wire
       .setDiscount(DiscountSettings(asset: World.quote, factor: 50_000_000)),
       .setSymbolDiscount(SetSymbolDiscount(symbol: World.first, isOffered: true)),
       .setAccountDiscount(SetAccountDiscount(account: World.account(0), isUsed: true)),
+      World.limit(1, .buy, 10, at: 9_999, id: "bid"),
       World.limit(1, .sell, 5_000, at: 10_000, id: "a"),
       World.limit(1, .sell, 5_000, at: 10_000, id: "b"),
     ] {

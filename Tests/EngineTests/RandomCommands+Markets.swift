@@ -47,16 +47,6 @@ extension RandomCommands {
     }
   }
 
-  /// Returns a command that protects a market, or moves its anchor.
-  mutating func protection() -> Command {
-    let protection = MarketProtection(
-      anchor: random.chance(50) ? 0 : random.pick(9_960...10_040),
-      volatilityBand: UInt32(random.pick(3...30)),
-      selfTrade: random.chance(50) ? .none : .expireMaker,
-      maxAlgoOrders: UInt32(random.pick(0...1) * 20), maxIcebergOrders: 0, maxOrderLists: 0)
-    return .protectSymbol(ProtectSymbol(symbol: symbol(), protection: protection))
-  }
-
   private mutating func auction(_ symbol: SymbolID, _ stamp: Int64) -> Command {
     let period = CallPeriod(
       begins: random.chance(70) ? 0 : stamp + random.pick(1...200_000),
@@ -76,11 +66,10 @@ extension RandomCommands {
       (new.maxQuantity, new.marketMaxQuantity) = (random.pick(150...400), random.pick(50...200))
     case 6: (new.minPrice, new.maxPrice) = (9_985, 10_015)
     case 7: new.marketStepSize = 30
-    case 8 where old.rules.volatilityBand > 0:
-      new.rules.percentPrice = PriceBand(up: 10_020, down: 9_980)
+    case 8: new.rules.percentPrice = PriceBand(up: 10_060, down: 9_940)
     default: break
     }
-    if random.chance(40) { new.rules.volatilityBand = UInt32(random.pick(3...30)) }
+    if random.chance(60) { new.rules.slippageLimit = UInt32(random.pick(5...60)) }
     if random.chance(20) {
       new.rules.executionBid = PriceBand(up: 10_025, down: 9_975)
       new.rules.executionAsk = new.rules.executionBid
@@ -89,11 +78,15 @@ extension RandomCommands {
   }
 
   /// Returns a trader's command whose prices fit the tick size. In a call, most are limit orders that often tie.
-  mutating func trading(_ naive: NaiveExchange) -> Command {
+  /// `spread` multiplies the distances between the prices.
+  mutating func trading(_ naive: NaiveExchange, spread: Int64) -> Command {
     func fitted(_ order: PlaceOrder) -> PlaceOrder {
       var (order, tick) = (order, naive.symbols[Int(order.symbol.value) - 1].info.filters.tickSize)
-      order.price -= order.price % tick
-      order.conditional.stopPrice -= order.conditional.stopPrice % tick
+      for path in [\PlaceOrder.price, \.conditional.stopPrice] where order[keyPath: path] > 9_000 {
+        let price = max(tick, 10_000 + (order[keyPath: path] - 10_000) * spread)
+        order[keyPath: path] = price - price % tick
+      }
+      order.conditional.trailingDelta *= UInt32(spread)
       return order
     }
     let open = naive.symbols.flatMap { $0.orders.map(\.view) }
@@ -104,7 +97,7 @@ extension RandomCommands {
     case .placeOrder(var order):
       if naive.symbols[Int(order.symbol.value) - 1].info.status == .auction, random.chance(80) {
         (order.type, order.timeInForce, order.quoteOrderQuantity, order.conditional) = (
-          .limit, .gtc, 0, .none
+          random.chance(20) ? .limitMaker : .limit, .gtc, 0, .none
         )
         (order.quantity, order.price) = (random.pick(2...3) * 100, random.pick(9_950...10_050))
         if random.chance(20) { order.conditional.icebergQuantity = 60 }

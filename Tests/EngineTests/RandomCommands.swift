@@ -13,6 +13,8 @@ struct RandomCommands {
   let clientIDs: Int64
   /// The number of symbols traded, starting with the first.
   var symbols: Int64 = 2
+  /// Without outliers, all prices lie within 2 %.
+  var hasOutliers = true
   /// The typical size of a position limit.
   var position: Int64 = 30_000
   var count = 1
@@ -218,7 +220,7 @@ struct RandomCommands {
     }
     if random.chance(3) { order.quantity += random.pick(0...9) }
     if random.chance(2) { order.quantity = random.pick(-10...10) }
-    if random.chance(2) { order.price += random.pick(-10_000...90_000) }
+    if hasOutliers, random.chance(2) { order.price += random.pick(-10_000...90_000) }
     return .placeOrder(order)
   }
 

@@ -184,14 +184,16 @@ struct CaseReplica: ~Copyable {
   private mutating func run(_ requests: [Request], _ events: inout EventBatch) -> [UInt8] {
     var replies = PackedBytes()
     exchange.passTime(to: stamp, &events)
-    while let next = exchange.takeDeferred(at: stamp) {
-      if next.isExpired { continue }
-      exchange.apply(inEntry: next.request, stamp: stamp, &events, reply: &replies)
+    while let next = exchange.takeDeferred(at: stamp, &events) {
+      if next.isExpired, !next.hasCancelled { continue }
+      exchange.apply(next, stamp: stamp, &events, reply: &replies)
     }
     for (position, request) in requests.enumerated() {
-      switch exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp) {
+      switch exchange.deferIfNeeded(
+        request, index: index, position: position, stamp: stamp, &events)
+      {
       case .runsNow: exchange.apply(inEntry: request, stamp: stamp, &events, reply: &replies)
-      case .rejected(let reason): ReplyCodec.pack(.rejected(reason), at: stamp, into: &replies)
+      case .answered(let reply): ReplyCodec.pack(reply, at: stamp, into: &replies)
       case .waits: break
       }
     }

@@ -163,7 +163,7 @@ extension World {
   @Test func `the skipped trade ids do not move an anchor`() throws {
     var anchors: [[UInt8]?] = []
     for isRestored in [false, true] {
-      var world = World(horizon: StateTests.horizon)
+      var world = World(horizon: StateTests.horizon, version: 23)
       world.stamp = Self.later
       world.begin(
         World.setUp() + [

@@ -120,7 +120,7 @@ extension ScenarioVenue {
     case "percentPriceAsk": add.filters.rules.percentPriceAsk = try band(&tokens)
     case "executionBid": add.filters.rules.executionBid = try band(&tokens)
     case "executionAsk": add.filters.rules.executionAsk = try band(&tokens)
-    case "volatilityBand": add.filters.rules.volatilityBand = UInt32(try tokens.amount(4))
+    case "slippageLimit": add.filters.rules.slippageLimit = UInt32(try tokens.amount(4))
     case "maxPosition": add.filters.rules.maxPosition = try tokens.amount(base)
     case "icebergParts": add.filters.rules.icebergParts = UInt32(try tokens.number())
     case "maxAlgoOrders": add.filters.rules.maxAlgoOrders = UInt32(try tokens.number())

@@ -131,9 +131,8 @@ import Wire
     add([order, World.cancel(0, order: 1)])
     add([.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt))])
     add([.revokeKey(RevokeKey(apiKey: "key0"))])
-    for anchor: Int64 in [0, 1, 2] {
-      add([World.protect(at: anchor, band: 500)])
-    }
+    add([World.slippageLimit(500)])
+    add([World.slippageLimit(501)])
     add([World.countdown(0, 1)])
     add([World.countdown(0, 2)])
     add([World.countdown(1, 1)])

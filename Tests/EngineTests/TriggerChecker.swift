@@ -3,7 +3,7 @@
 //
 // Triggers are evaluated after a taker finishes. Orders triggered by one evaluation (a "look")
 // activate in id order, before any that their own trades trigger. An evaluation therefore ends
-// where the next activation begins.
+// where the next activation begins. The checker knows no mark, so all prices must lie within 2 % (guarantee 4).
 // Not here: holds and queue positions (ConditionalRun).
 
 import Engine
@@ -33,6 +33,7 @@ struct TriggerChecker {
   /// The current command's trade prices. A command trades on only one symbol.
   private var prices: [Int64] = []
   private var symbol = SymbolID(0)
+  private var taker: OrderID?
   private var evaluations: Set<Int> = []
   private var activation: (checkTriggers: Int, id: OrderID)?
 
@@ -44,6 +45,9 @@ struct TriggerChecker {
   }
 
   mutating func note(_ trade: Trade) {
+    // An unfilled stop begins to trade again without an event.
+    if trade.taker.id != taker { markEvaluation() }
+    taker = trade.taker.id
     prices.append(trade.price)
     symbol = trade.symbol
     last[trade.symbol] = trade.price

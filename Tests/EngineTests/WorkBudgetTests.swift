@@ -9,97 +9,6 @@ import Wire
 
 @testable import Engine
 
-extension World {
-  fileprivate init(
-    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40
-  ) {
-    self.init()
-    begin(
-      Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)))
-    exchange.workLimits.entry = entry
-    exchange.workLimits.matches = matches
-  }
-
-  fileprivate var isBusy: Bool { exchange.nextDeadline ?? .max <= stamp }
-  fileprivate var trades: [Trade] {
-    lastEvents.compactMap { if case .trade(let trade) = $0 { trade } else { nil } }
-  }
-
-  /// Omits the symbols' counters, because each entry that changes a level takes a depth update id.
-  fileprivate mutating func hashWithoutCounters() -> UInt128 {
-    var hash = collect()
-    for symbol in exchange.symbols.states.indices {
-      hash &-= exchange.symbols.states[symbol].countersTag.hash
-    }
-    // An iceberg with nothing left to hide has two equivalent layouts: with an empty conditional state, or with none.
-    for (key, value) in rows.rows
-    where key[0] == RowKind.openOrder && value[0] == 2 && value[9..<43].allSatisfy({ $0 == 0 }) {
-      let plain: [UInt8] = [1] + Array(value[1..<9]) + Array(value[43...])
-      hash = hash &- RowHash.of(key: key, value: value) &+ RowHash.of(key: key, value: plain)
-    }
-    return hash
-  }
-
-  fileprivate mutating func restart() throws {
-    let (hash, limits) = (collect(), exchange.workLimits)
-    exchange = try Exchange(loading: rows)
-    exchange.workLimits = limits
-    let (loaded, broken) = (exchange.stateHash, exchange.checkInvariants())
-    try #require(loaded == hash && broken == [], "\(broken)")
-  }
-
-  /// Runs a command and all work that follows from it, with a restart between entries. Returns the orders' events.
-  fileprivate mutating func finish(_ command: Command) throws -> [Event] {
-    entry([command])
-    var events = lastEvents
-    while isBusy {
-      try restart()
-      entry()
-      events += lastEvents
-    }
-    return events.filter {
-      switch $0 {
-      case .levelChanged, .balanceChanged, .symbolChanged: false
-      case .orderTriggered(let view): view.workingAt >= 0
-      default: true
-      }
-    }
-  }
-
-  fileprivate static func stop(
-    _ side: Side, _ quantity: Int64, at price: Int64 = 0, delta: UInt32 = 0, id: String
-  ) -> Command {
-    guard case .placeOrder(var order) = market(1, side, quantity, id: id) else {
-      preconditionFailure()
-    }
-    (order.type, order.conditional.stopPrice, order.conditional.trailingDelta) = (
-      .stopLoss, price, delta
-    )
-    return .placeOrder(order)
-  }
-
-  fileprivate mutating func offer(levels: Int64) {
-    begin((0..<levels).map { Self.limit(0, .sell, 100, at: 10_000 + $0, id: "a\($0)") })
-  }
-
-  /// Triggers `count` stops of account 1 above a large bid. With a `band`, the bid lies beyond it.
-  fileprivate mutating func crash(_ count: Int, band: UInt32 = 0) {
-    begin(
-      [
-        Self.limit(0, .buy, 100, at: 10_000, id: "top"), Self.market(2, .sell, 100, id: "first"),
-        Self.limit(0, .buy, 1 << 22 * 10, at: 5_000, id: "bid"),
-      ]
-        + (0..<count).map {
-          Self.stop(
-            .sell, 100, at: $0 % 2 == 0 ? 9_000 : 0, delta: $0 % 2 == 0 ? 0 : 100, id: "s\($0)")
-        })
-    if band > 0 {
-      begin([Self.protect(at: 9_000, band: band), Self.limit(0, .buy, 100, at: 9_000, id: "edge")])
-    }
-    entry([Self.market(2, .sell, 100, id: "move")])
-  }
-}
-
 @Suite struct WorkBudgetTests {
   @Test(arguments: [
     (World.limit(1, .buy, 500, at: 20_000, id: "t"), 3), (World.market(1, .buy, 500, id: "t"), 3),
@@ -164,7 +73,10 @@ extension World {
   @Test(arguments: [rounds(3_000), rounds(30_000)])
   func `stops join a call within the budget, and before it can end`(count: Int) throws {
     var world = World(entry: 200)
-    world.crash(count, band: 500)
+    // Self-trade prevention would visit all of the account's orders, which have no limit here.
+    world.begin([.setSelfTradeRules(SetSelfTradeRules(symbol: World.first, rules: .all))])
+    world.crash(count, isBid: false)
+    world.entry([Self.call])
     var (entries, most) = (0, world.exchange.entryWork)
     while world.isBusy {
       let calls = world.exchange.runningCalls
@@ -174,7 +86,8 @@ extension World {
     }
     try world.restart()
     let joined = world.exchange.symbols.calls[0].all.stops
-    #expect(joined == count && entries > count / 100 && most <= 202)
+    #expect(joined == count && entries > count / 100)
+    #expect(most <= 202)
     // They use none of the call's capacity, also for their own account.
     #expect(world.run(World.limit(1, .sell, 100, at: 20_000, id: "more")).placed != nil)
   }
@@ -290,7 +203,8 @@ extension World {
         (steady.stamp, restarted.stamp) = (steady.stamp + 4_000_000, steady.stamp + 4_000_000)
         entry +=
           step == 300
-          ? [World.protect(at: 0, band: 25)] : steady.exchange.runningCalls.map { .uncross($0) }
+          ? [World.slippageLimit(10, World.filters(step: 10)), Self.call]
+          : steady.exchange.runningCalls.map { .uncross($0) }
       }
       let replies = [steady.entry(entry).map(\.reply), restarted.entry(entry).map(\.reply)]
       let isSame =

@@ -154,19 +154,19 @@ struct World: ~Copyable {
     index += 1
     batch.begin(index: index, stamp: stamp)
     exchange.passTime(to: stamp, &batch)
-    while let next = exchange.takeDeferred(at: stamp) {
-      if next.isExpired { continue }
-      ran.append(
-        (next.request.command, exchange.apply(inEntry: next.request, stamp: stamp, &batch)))
+    while let next = exchange.takeDeferred(at: stamp, &batch) {
+      if next.isExpired, !next.hasCancelled { continue }
+      ran.append((next.request.command, exchange.apply(next, stamp: stamp, &batch)))
     }
     for (position, command) in commands.enumerated() {
       let header = CommandHeader(
         requestID: RequestID(0, 0, UInt64(position), index), key: Self.key(for: command),
         timestamp: stamp, deadline: .max)
       let request = Request(header: header, command: command)
-      switch exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp) {
+      switch exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp, &batch)
+      {
       case .runsNow: ran.append((command, exchange.apply(inEntry: request, stamp: stamp, &batch)))
-      case .rejected(let reason): ran.append((command, .rejected(reason)))
+      case .answered(let reply): ran.append((command, reply))
       case .waits: break
       }
     }
@@ -261,6 +261,13 @@ struct World: ~Copyable {
         originalClientOrderID: text(id), cancelClientOrderID: text("c"), restriction: restriction))
   }
 
+  static func slippageLimit(_ points: UInt32, _ filters: SymbolFilters = filters()) -> Command {
+    var filters = filters
+    filters.rules.slippageLimit = points
+    return .setSymbolFilters(SetSymbolFilters(symbol: first, filters: filters))
+  }
+
+  /// Returns the command with which release 0.6 protected a market.
   static func protect(at anchor: Int64, band: UInt32) -> Command {
     let protection = MarketProtection(
       anchor: anchor, volatilityBand: band, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,

@@ -210,7 +210,15 @@ import Wire
     #expect(average.closeTime == last.stamp)
     let later = try #require(model.averagePrice(SymbolID(1), now: venue.stamp + Self.hour))
     #expect(later.price == last.price)
-    #expect(Market.averagePrice(quote: 5, volume: 0, baseScale: 8) == 0)
-    #expect(Market.averagePrice(quote: 3 << 120, volume: 1 << 120, baseScale: 8) == 300_000_000)
+  }
+
+  @Test func `an average price stays within the candle's prices`() {
+    func average(_ quote: Int128, _ volume: Int128) -> Int64 {
+      var candle = Candle(flatAt: 200_000_000, openTime: 0)
+      (candle.high, candle.quoteVolume, candle.volume) = (400_000_000, quote, volume)
+      return candle.averagePrice(baseScale: 8)
+    }
+    #expect(average(5, 0) == 0 && average(3 << 120, 1 << 120) == 300_000_000)
+    #expect(average(0, 1) == 200_000_000 && average(5, 1) == 400_000_000)
   }
 }

@@ -49,7 +49,7 @@ private struct ExtremeCommands {
     let assets = [AssetID(1), AssetID(2)]
     var filters = SymbolFilters(
       minPrice: 0, maxPrice: 0, tickSize: 1, minQuantity: 0, maxQuantity: 0, stepSize: 1)
-    filters.rules.volatilityBand = pick([0, 2_000])
+    filters.rules.slippageLimit = pick([10, 5_000])
     let tier = FeeTier(volume: 0, maker: pick([-1, 1]) * Amounts.rateMax, taker: Amounts.rateMax)
     var commands: [Command] = [
       .setSymbolFilters(SetSymbolFilters(symbol: symbol, filters: filters)),

@@ -153,6 +153,10 @@ extension Sample {
       command("addSymbol.v5", .addSymbol(V.with(add) { $0.protection = protection })),
       command(
         "protectSymbol", .protectSymbol(ProtectSymbol(symbol: V.symbol, protection: protection))),
+      command("addSymbol.v6", .addSymbol(V.with(add) { $0.filters = V.limitedSymbol.filters })),
+      command(
+        "setSymbolFilters.v3",
+        .setSymbolFilters(SetSymbolFilters(symbol: V.symbol, filters: V.limitedSymbol.filters))),
       command("uncross", .uncross(Uncross(symbol: V.symbol, ends: 7))),
       command("delistSymbol", .delistSymbol(DelistSymbol(symbol: V.symbol, time: 7))),
       command("delistSymbol.cancel", .delistSymbol(DelistSymbol(symbol: V.symbol, time: nil))),

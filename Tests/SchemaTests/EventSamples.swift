@@ -49,6 +49,7 @@ extension Sample {
     return [
       event("balanceChanged", .balanceChanged(balance)), event("fundsMoved", .fundsMoved(funds)),
       event("symbolChanged.scheduled", .symbolChanged(V.scheduledSymbol)),
+      event("symbolChanged.limited", .symbolChanged(V.limitedSymbol)),
       event("withdrawalChanged.plain", .withdrawalChanged(V.plainWithdrawal)),
       event("withdrawalChanged.counted", .withdrawalChanged(V.countedWithdrawal)),
       event("withdrawalChanged", .withdrawalChanged(V.withdrawal)),

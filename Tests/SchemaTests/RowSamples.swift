@@ -88,6 +88,7 @@ extension Sample {
       symbol(1, dropping: V.rulesBytes + 2, V.with(second) { $0.selfTrade = .all }),
       symbol(2, dropping: V.rulesBytes, second), symbol(3, dropping: 0, third),
       symbol(4, dropping: 0, V.symbolInfo), symbol(5, dropping: 0, V.scheduledSymbol),
+      symbol(6, dropping: 0, V.limitedSymbol),
       settings(1, V.with(V.settings) { $0.discount = .none }),
       settings(2, V.with(V.settings) { $0.discount.factor = 0 }),
       Sample(

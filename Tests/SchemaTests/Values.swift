@@ -75,6 +75,7 @@ enum Values {
     $0.schedule.auction = CallAuction(cause: .volatility, begins: 1, ends: 2, reference: 3)
     ($0.schedule.delistsAt, $0.schedule.bandResumesAt, $0.schedule.firstPricedTrade) = (4, 5, 6)
   }
+  static let limitedSymbol = with(symbolInfo) { $0.filters.rules.slippageLimit = 1_000 }
   static let symbolInfo = SymbolInfo(
     id: symbol, name: "BTCUSD", base: asset, quote: AssetID(1), status: .endOfDay, filters: filters,
     makerRate: 41, takerRate: 42, selfTrade: selfTrade, offersDiscount: true)

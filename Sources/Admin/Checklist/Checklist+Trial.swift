@@ -65,17 +65,13 @@ extension Checklist {
         "Run `exctl symbol add`, or `exctl symbol resume`.")
     }
     let empty = Set(model.marketsWithEmptySide().map(\.symbol.id))
-    let usable = open.filter {
+    let isUsable = open.contains {
       !empty.contains($0.id) && (inbound.contains($0.base) || inbound.contains($0.quote))
     }
-    if usable.isEmpty {
+    if !isUsable {
       add(
         .danger, .quotes, "No open market for a depositable asset has both bids and offers.",
         "Open a market, and let a market maker quote both sides.")
-    } else if usable.allSatisfy({ $0.filters.rules.volatilityBand == 0 }) {
-      add(
-        .danger, .protection, "No market with bids and offers is protected.",
-        "Run `exctl symbol protect \(usable[0].name) --price PRICE`.")
     }
   }
 

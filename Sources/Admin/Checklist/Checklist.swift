@@ -1,7 +1,7 @@
 // Checklist: finds unfinished go-live tasks by checking the replicated state and each node's status report.
 //
 // Invariant: a node that could not be checked counts as a danger.
-// Not here: networks, allowances and connectors (Checklist+Funds), protection and quotes (Checklist+Markets),
+// Not here: networks, allowances and connectors (Checklist+Funds), quotes (Checklist+Markets),
 // reserves and the rest of a new customer's way (Checklist+Trial), the cluster's health (exctl health).
 
 import Market
@@ -14,7 +14,7 @@ import Support
 struct Checklist {
   enum Topic: String, CaseIterable {
     case nodes, tls, proxies, mail, backups, restore, logins, customers, networks, allowances,
-      connectors, markets, protection, quotes, reserves, recovery
+      connectors, markets, quotes, reserves, recovery
   }
 
   enum Severity: String {
@@ -70,7 +70,6 @@ struct Checklist {
     for item in model.catalog.restoreItems { add(.danger, .recovery, item.problem, item.remedy) }
     check(model.catalog.directory.policy)
     try checkFunds(model)
-    try checkProtection(model)
     checkQuotes(model)
     try checkTrial(model)
   }

@@ -155,15 +155,15 @@ public enum Genesis {
     }
     var names: Set<String> = []
     var offers: [Command] = []
+    var limits: [Command] = []
     for (i, value) in symbolValues.enumerated() {
       var item = try AdminFields(value, prefix: "symbols[\(i)].")
-      let symbol = try SymbolDefinition.symbol(&item) { scales[$0] }
-      // The symbols are added before the behaviour version is set.
-      for name in ["protect", "volatilityBand"] where item.value(name) != nil {
-        throw item.invalid(
-          name,
-          "cannot be set in a genesis; remove it, and run 'exctl symbol protect \(symbol.name) --price PRICE' "
-            + "when the cluster is running")
+      var symbol = try SymbolDefinition.symbol(&item) { scales[$0] }
+      // The symbols are added before the behaviour version is set, which a slippage limit needs.
+      if symbol.filters.rules.slippageLimit != 0 {
+        let set = SetSymbolFilters(symbol: SymbolID(UInt32(i) + 1), filters: symbol.filters)
+        limits.append(.setSymbolFilters(set))
+        symbol.filters.rules.slippageLimit = 0
       }
       if try item.optionalFlag("discount") ?? false {
         guard discount != nil else {
@@ -182,6 +182,7 @@ public enum Genesis {
     commands += offers
     // The leader lowers this to the newest version that all members support.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    commands += limits
     var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
     contents.likelyMistake =
       nullScale(in: assetValues) ?? (allowsHighFees ? nil : highFee(in: commands))

@@ -193,7 +193,7 @@ struct EventHandlers: AdminHandlers {
       guard let base = catalog.asset(symbol.base), let quote = catalog.asset(symbol.quote) else {
         return
       }
-      MarketHandlers.write(definitionOf: symbol, base: base, quote: quote, to: &w)
+      MarketHandlers.write(symbol, base: base, quote: quote, to: &w)
     case .customerChanged(let change):
       w.field("person", change.user.value)
       w.field("accountId", change.account.value)

@@ -50,7 +50,7 @@ enum EventSchemas {
     "marketMinQuantity": .decimal, "marketMaxQuantity": .decimal, "marketStepSize": .decimal,
     "minNotional": .decimal,
     "maxNotional": .decimal, "maxPosition": .decimal, "makerFee": .decimal, "takerFee": .decimal,
-    "volatilityBand": .decimal, "applyMinToMarket": .flag, "applyMaxToMarket": .flag,
+    "slippageLimit": .decimal, "applyMinToMarket": .flag, "applyMaxToMarket": .flag,
     "offersDiscount": .flag,
     "averagePriceMinutes": .integer(), "maxOpenOrders": .integer(), "icebergParts": .integer(),
     "maxAlgoOrders": .integer(), "maxIcebergOrders": .integer(), "maxOrderLists": .integer(),
@@ -62,9 +62,7 @@ enum EventSchemas {
     "selfTrade": .object(["allowed": .list(.text), "standard": .text]),
     "auction": .nullable(
       .object([
-        "reason": .described("`VOLATILITY` for a volatility halt, otherwise `OPENING`", .text),
-        "running": .flag, "startTime": .time, "endTime": .time,
-        "extended": .described("Whether a volatility halt has been extended", .flag),
+        "reason": .text, "running": .flag, "startTime": .time, "endTime": .time,
       ])),
     "delistsAt": .nullable(.time),
   ])

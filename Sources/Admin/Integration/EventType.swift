@@ -89,8 +89,7 @@ package enum EventType: String, CaseIterable, Sendable {
     case .matchPrevented: "Self-trade prevention stopped a match."
     case .assetAdded: "An asset was added, or its order limit changed."
     case .symbolChanged:
-      "A market was added, or its status, schedule or rules changed. This includes the start, each extension and "
-        + "the end of a volatility halt."
+      "A market was added, or its status, schedule or rules changed. This includes the start and the end of an auction."
     case .commissionChanged: "A market's commission changed, for one account or for all."
     case .discountChanged: "The discount for paying commission in another asset changed."
     case .feeTiersChanged: "The fee tiers changed."

@@ -22,10 +22,9 @@ struct FilterPreview: Sendable {
       let page = try model.openOrderPage(nil, symbol.id, from: cursor, limit: 2_000)
       if let rejection, !page.orders.isEmpty { return .respond(rejection) }
       let reference = model.referencePrice(symbol, now: 0).price
-      let centre = try model.bandPrice(symbol, now: 0).price
       let unit = Amounts.unit(scale: UInt8(model.catalog.baseScale(symbol)))
       preview.open += page.orders.count
-      preview.outside += page.orders.count { !accepts($0, unit, reference, centre) }
+      preview.outside += page.orders.count { !accepts($0, unit, reference) }
       if let next = page.next { return preview.count(from: next, rejection: rejection) }
       let response = Response.json { w in
         w.object { w in
@@ -38,10 +37,8 @@ struct FilterPreview: Sendable {
     }
   }
 
-  /// Returns whether an order with these terms would pass the filters and price bands now. The bands surround `centre`.
-  private func accepts(_ open: OrderView, _ baseUnit: Int64, _ reference: Int64?, _ centre: Int64?)
-    -> Bool
-  {
+  /// Returns whether an order with these terms would pass the filters and price bands now.
+  private func accepts(_ open: OrderView, _ baseUnit: Int64, _ reference: Int64?) -> Bool {
     // The limit of a triggered stop-market order is not one of its terms.
     let price = open.type.working == .market ? 0 : open.price
     var order = PlaceOrder(
@@ -56,9 +53,9 @@ struct FilterPreview: Sendable {
         try filters.check(order, baseUnit: baseUnit, referencePrice: reference)
       }
     } catch { return false }
-    guard price > 0, let centre, centre > 0 else { return true }
+    guard price > 0, let reference, reference > 0 else { return true }
     let rules = filters.rules
     return [rules.percentPrice, open.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk]
-      .allSatisfy { $0.range(around: centre).contains(price) }
+      .allSatisfy { $0.range(around: reference).contains(price) }
   }
 }

@@ -26,8 +26,7 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// Adds a symbol with filters, fees, `halted?`, `auction?` and `protect?`. Returns its definition, including
-  /// defaults.
+  /// Adds a symbol with filters, fees, `halted?` and `auction?`. Returns its definition, including defaults.
   func addSymbol() throws(AdminRequestError) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try context.asset(base), try context.asset(quote))
@@ -36,7 +35,6 @@ struct MarketHandlers: AdminHandlers {
         Int(($0 == base ? assets.0 : assets.1).scale)
       }
       symbol.isHalted = try fields.optionalFlag("halted") ?? false
-      try SymbolDefinition.band(&fields, into: &symbol.filters.rules)
       if let value = fields.value("auction") {
         guard !symbol.isHalted else {
           throw fields.invalid("auction", "and halted cannot be used together")
@@ -45,30 +43,11 @@ struct MarketHandlers: AdminHandlers {
         symbol.auction = try inner.callPeriod(now: context.time)
         try inner.finish()
       }
-      if let value = fields.value("protect") {
-        var inner = try AdminFields(value, prefix: "protect.")
-        symbol.protection = try inner.protection(
-          of: symbol.filters, selfTrade: .none, quoteScale: Int(assets.1.scale))
-        try inner.finish()
-        guard symbol.protection?.anchor != 0 else {
-          throw inner.invalid("price", "is missing; give the price at which the market should open")
-        }
-      }
       return symbol
     }
-    guard symbol.auction == nil, symbol.protection == nil else {
-      return context.submit(.addSymbol(symbol)) { reply, _ in
-        guard case .symbol(let id) = reply else { return .respond(AdminResponse.unreadable) }
-        return Self.show(id)
-      }
-    }
-    return context.write(.addSymbol(symbol)) { reply, w in
-      guard case .symbol(let id) = reply else { return }
-      let info = SymbolInfo(
-        id: id, name: symbol.name, base: assets.0.id, quote: assets.1.id,
-        status: symbol.isHalted ? .halt : .trading,
-        filters: symbol.filters, makerRate: symbol.makerRate, takerRate: symbol.takerRate)
-      Self.write(info, base: assets.0, quote: assets.1, to: &w)
+    return context.submit(.addSymbol(symbol)) { reply, _ in
+      guard case .symbol(let id) = reply else { return .respond(AdminResponse.unreadable) }
+      return Self.show(id)
     }
   }
 
@@ -150,18 +129,13 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Rendering
 
-  /// Responds with the whole symbol after a change, and with a warning if its band keeps it from trading.
+  /// Responds with the whole symbol after a change.
   static func show(_ id: SymbolID) -> Action {
     ScheduleHandlers.show(id) { symbol, model, w in
       guard let base = model.catalog.asset(symbol.base),
         let quote = model.catalog.asset(symbol.quote)
       else { return }
       write(symbol, base: base, quote: quote, model, to: &w)
-      guard let anchor = try? model.anchorPrice(symbol), model.isOutsideBand(symbol, around: anchor)
-      else { return }
-      w.field(
-        "warning",
-        "\(Checklist.outsideBand(symbol.name)) \(Checklist.outsideBandRemedy(symbol.name))")
     }
   }
 
@@ -179,7 +153,6 @@ struct MarketHandlers: AdminHandlers {
     if let call = symbol.schedule.auction {
       w.object { w in
         AuctionJSON.write(call, of: symbol, .microsecond, to: &w)
-        w.field("extended", call.cause == .extendedVolatility)
         guard let model, let indication = try? model.indication(symbol) else { return }
         let scales = (model.catalog.baseScale(symbol), model.catalog.quoteScale(symbol))
         AuctionJSON.write(indication, of: call, scales: scales, .microsecond, to: &w)
@@ -190,23 +163,9 @@ struct MarketHandlers: AdminHandlers {
     w.field("delistsAt", optional: symbol.schedule.delistsAt == 0 ? nil : symbol.schedule.delistsAt)
   }
 
-  /// Writes a symbol for a response. Only a symbol without an anchor can be written without a model.
+  /// Writes a symbol for a response or a `symbolChanged` event.
   static func write(
     _ symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, _ model: ReadModel? = nil,
-    to w: inout JSONWriter
-  ) {
-    write(definitionOf: symbol, base: base, quote: quote, model, to: &w)
-    w.key("anchorPrice")
-    if let price = try? model?.anchorPrice(symbol) {
-      w.decimal(price, scale: Int(quote.scale))
-    } else {
-      w.null()
-    }
-  }
-
-  /// Writes the fields that a `symbolChanged` event has too.
-  static func write(
-    definitionOf symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, _ model: ReadModel? = nil,
     to w: inout JSONWriter
   ) {
     let filters = symbol.filters
@@ -237,7 +196,6 @@ struct MarketHandlers: AdminHandlers {
     w.key("selfTrade")
     w.object { SymbolHandlers.write(symbol.selfTrade, to: &$0) }
     w.field("offersDiscount", symbol.offersDiscount)
-    w.field("volatilityBand", decimal: Int64(filters.rules.volatilityBand), scale: 4)
     writeTimes(symbol, model, to: &w)
   }
 }

@@ -78,6 +78,10 @@ enum SymbolDefinition {
     filters.averagePriceMinutes = UInt32(minutes)
     let open = try fields.optionalInteger("maxOpenOrders", in: 0...1_000_000) ?? 200
     filters.maxOpenOrders = UInt32(open)
+    // These limit the work that one account can add to a crash.
+    filters.rules.maxAlgoOrders = 25
+    filters.rules.maxIcebergOrders = 10
+    filters.rules.maxOrderLists = 25
     try rules(&fields, baseScale: baseScale, into: &filters.rules)
     return filters
   }
@@ -111,7 +115,6 @@ enum SymbolDefinition {
       new.maxOpenOrders = UInt32(open)
     }
     try rules(&fields, baseScale: baseScale, into: &new.rules)
-    try band(&fields, into: &new.rules)
     guard new.isValid else {
       throw AdminFailure(
         400,

@@ -60,24 +60,10 @@ struct SymbolHandlers: AdminHandlers {
     let sizeError = sizeError(old, filters)
     if isDryRun { return FilterPreview(symbol: old, filters: filters).count(rejection: sizeError) }
     let command = Command.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))
-    let writeSymbol: @Sendable (inout JSONWriter) -> Void = { w in
-      var new = old
-      new.filters = filters
-      MarketHandlers.write(new, base: base, quote: quote, to: &w)
-    }
-    // Only the state has the anchor of a protected market.
-    let isProtected = filters.rules.volatilityBand > 0
-    guard sizeError != nil || isProtected else {
-      return context.write(command) { _, w in writeSymbol(&w) }
-    }
     // The filters were validated above, so the engine rejects them only because of an order.
     return context.submit(
       command, rejected: { $0 == .invalidDefinition ? sizeError.map { .respond($0) } : nil },
-      then: { _, index in
-        isProtected
-          ? MarketHandlers.show(old.id)
-          : .respond(AdminResponse.at(index, .json { w in w.object(writeSymbol) }))
-      })
+      then: { _, _ in MarketHandlers.show(old.id) })
   }
 
   /// Returns the error for new tick and step sizes that orders stand in the way of, or `nil` if none can.

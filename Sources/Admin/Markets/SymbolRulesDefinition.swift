@@ -1,5 +1,5 @@
-// SymbolRulesDefinition: the JSON form of a symbol's optional trading rules, such as price bands
-// and order count limits. Every rule is off by default.
+// SymbolRulesDefinition: the JSON form of a symbol's trading rules, such as the slippage limit,
+// price bands and order count limits.
 //
 // Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (BinanceAPI).
 
@@ -45,6 +45,7 @@ extension SymbolDefinition {
         up: try multiplier("up"), down: try multiplier("down"))
       try inner.finish()
     }
+    try slippageLimit(&fields, into: &rules)
     let range = 0...Int64(UInt32.max)
     for count in counts {
       guard let value = try fields.optionalInteger(count.name, in: range) else { continue }
@@ -61,19 +62,23 @@ extension SymbolDefinition {
     try inner.finish()
   }
 
-  /// Parses `volatilityBand`, a fraction of the anchor price such as "0.05". Call it after `rules`. A genesis
-  /// cannot set it, because its symbols are added before the behaviour version is known.
-  static func band(_ fields: inout AdminFields, into rules: inout SymbolRules) throws(AdminFailure)
+  /// Parses `slippageLimit`, a fraction such as "0.1".
+  private static func slippageLimit(_ fields: inout AdminFields, into rules: inout SymbolRules)
+    throws(AdminFailure)
   {
-    if let band = try fields.optionalAmount("volatilityBand", scale: 4) {
-      rules.volatilityBand = UInt32(clamping: band)
-    }
-    guard rules.isBandValid else {
+    guard let limit = try fields.optionalAmount("slippageLimit", scale: 4) else { return }
+    let allowed = SymbolRules.slippageLimits
+    guard allowed.contains(UInt32(clamping: limit)) else {
+      func text(_ points: some BinaryInteger) -> String {
+        CommandFields.decimal(Int64(points), scale: 4)
+      }
       throw fields.invalid(
-        "volatilityBand",
-        "must be a fraction below 1, such as 0.05, and narrower than executionBid and executionAsk, "
-          + "but is \(CommandFields.decimal(Int64(rules.volatilityBand), scale: 4))")
+        "slippageLimit",
+        "must be a fraction from \(text(allowed.lowerBound)) to \(text(allowed.upperBound)), "
+          + "such as 0.1 for 10 %, not \(text(limit))")
     }
+    // A market that still has a band must get the error about the behaviour version.
+    (rules.slippageLimit, rules.volatilityBand) = (UInt32(limit), 0)
   }
 
   /// Writes the rules in the format that `rules` parses.
@@ -85,6 +90,7 @@ extension SymbolDefinition {
         $0.field("down", decimal: Int64(rules[keyPath: band.path].down), scale: 4)
       }
     }
+    w.field("slippageLimit", decimal: Int64(rules.slippageLimit), scale: 4)
     for count in counts {
       w.key(dynamic: count.name)
       w.int(Int64(rules[keyPath: count.path]))

@@ -64,7 +64,6 @@ extension AdminRoute {
     route("POST", "symbols/{symbol}/delist", [.configureMarkets], ScheduleHandlers.delist),
     route("POST", "symbols/{symbol}/auction", [.haltMarkets], ScheduleHandlers.startAuction),
     route("POST", "symbols/{symbol}/filters", [.configureMarkets], SymbolHandlers.setFilters),
-    route("POST", "symbols/{symbol}/protect", [.configureMarkets], ProtectionHandlers.protect),
     route("POST", "symbols/{symbol}/self-trade", [.configureMarkets], SymbolHandlers.setSelfTrade),
     route("POST", "symbols/{symbol}/commission", [.setCommission], SymbolHandlers.setCommission),
     route("GET", "fee-tiers", [.viewStatus], FeeTierHandlers.showSchedule),

@@ -193,7 +193,8 @@ private struct DemoMarket {
         PlaceOrder(
           account: account, symbol: id, side: side, type: .limit, timeInForce: .gtc,
           quantity: fill.quantity, quoteOrderQuantity: 0, price: fill.price,
-          clientOrderID: ShortText("past-\(fill.age)-\(side == .buy ? "buy" : "sell")") ?? .empty))
+          clientOrderID: ShortText("past-\(fill.age)-\(side == .buy ? "buy" : "sell")") ?? .empty,
+          selfTradePrevention: SelfTradePrevention.none))
     }
   }
 

@@ -100,7 +100,7 @@ struct MarketMaker {
       quotes.removeFirst(reached.count)
     }
     let taker = side == .buy ? Side.sell : .buy
-    // By default, a protected market would expire the quotes instead.
+    // The default mode would expire the quotes instead.
     let order =
       "symbol=\(symbol)&side=\(taker.rawValue)&type=LIMIT&timeInForce=IOC&selfTradePreventionMode=NONE"
     let request = signer.request(

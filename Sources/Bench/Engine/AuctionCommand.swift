@@ -47,7 +47,8 @@ struct AuctionCommand: ParsableCommand {
         side: Bool.random(using: &random) ? .buy : .sell, type: .limit, timeInForce: .gtc,
         quantity: .random(in: 1_000...100_000, using: &random), quoteOrderQuantity: 0,
         price: 100_000 + .random(in: 0..<Int64(prices), using: &random),
-        clientOrderID: ShortText("o\(number)") ?? .empty)
+        clientOrderID: ShortText("o\(number)") ?? .empty,
+        selfTradePrevention: SelfTradePrevention.none)
       return Self.request(.placeOrder(order), KeyID(account + 1))
     }
   }

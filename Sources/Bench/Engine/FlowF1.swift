@@ -109,7 +109,8 @@ struct FlowRequests {
       let order = PlaceOrder(
         account: Self.account(owner), symbol: SymbolID(1), side: isBuy ? .buy : .sell,
         type: .limit, timeInForce: .gtc, quantity: quantity * Self.lot, quoteOrderQuantity: 0,
-        price: price * Self.tick, clientOrderID: Self.text("order-", UInt64(id)))
+        price: price * Self.tick, clientOrderID: Self.text("order-", UInt64(id)),
+        selfTradePrevention: SelfTradePrevention.none)
       return Request(
         header: header(KeyID(UInt64(owner) + 1), stamp), command: .placeOrder(order))
     case .cancel(let id):

@@ -99,7 +99,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
     let request = signer.request(
       "POST", "/api/v3/order",
       "symbol=\(symbol)&side=\(side)&type=LIMIT&timeInForce=GTC&quantity=0.00100&price=60000.00"
-        + "&newClientOrderId=\(clientID)&newOrderRespType=FULL")
+        + "&newClientOrderId=\(clientID)&newOrderRespType=FULL&selfTradePreventionMode=NONE")
     lastSent = .now()
     connection.send(request, timeout: .seconds(12)) { self.handleResponse(clientID, $0) }
   }

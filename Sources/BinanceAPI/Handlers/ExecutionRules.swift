@@ -14,7 +14,6 @@ enum ExecutionRules {
   /// The values of `calculationType`.
   static let volumeWeighted = "VOLUME_WEIGHTED_MEAN"
   static let lastPrice = "LAST_PRICE"
-  static let anchor = "ANCHOR"
 
   private static let noReferencePrice = APIError(
     400, -2043, "This symbol doesn't have a reference price.")
@@ -73,7 +72,7 @@ enum ExecutionRules {
     let unit = parameters.timeUnit
     let now = parameters.now
     return MarketRoutes.read { model in
-      let reference = try model.bandPrice(symbol, now: now)
+      let reference = model.referencePrice(symbol, now: now)
       guard let price = reference.price else { return .error(noReferencePrice) }
       return .json(capacity: 128) {
         $0.object {
@@ -91,14 +90,12 @@ enum ExecutionRules {
       throw .symbolStatusMismatch
     }
     let minutes = symbol.filters.averagePriceMinutes
-    return MarketRoutes.read { model in
-      let isAnchored = try model.anchorPrice(symbol) != nil
-      return .json(capacity: 128) {
+    return MarketRoutes.read { _ in
+      .json(capacity: 128) {
         $0.object {
           $0.field("symbol", symbol.name)
-          $0.field(
-            "calculationType", isAnchored ? anchor : minutes > 0 ? volumeWeighted : lastPrice)
-          guard minutes > 0, !isAnchored else { return }
+          $0.field("calculationType", minutes > 0 ? volumeWeighted : lastPrice)
+          guard minutes > 0 else { return }
           $0.field("bucketCount", minutes)
           $0.field("bucketWidthMs", 60_000)
         }

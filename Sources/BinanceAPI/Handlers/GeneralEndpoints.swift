@@ -194,8 +194,8 @@ struct SymbolJSON {
       json.object { AuctionJSON.write(call, of: symbol, unit, to: &$0) }
     }
     if symbol.schedule.delistsAt != 0 { json.time("delistTime", symbol.schedule.delistsAt, unit) }
-    let band = symbol.filters.rules.volatilityBand
-    if band != 0 { json.field("volatilityBand", decimal: Int64(band), scale: 4) }
+    let limit = symbol.filters.rules.slippageLimit
+    if limit != 0 { json.field("slippageLimit", decimal: Int64(limit), scale: 4) }
   }
 
   private var orderTypes: [String] {

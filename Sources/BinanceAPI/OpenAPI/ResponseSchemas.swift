@@ -70,9 +70,7 @@ extension Endpoint {
     case .referenceCalculation:
       .object([
         "symbol": .text,
-        "calculationType": .choice([
-          ExecutionRules.volumeWeighted, ExecutionRules.lastPrice, ExecutionRules.anchor,
-        ]),
+        "calculationType": .choice([ExecutionRules.volumeWeighted, ExecutionRules.lastPrice]),
         "bucketCount?": .integer(), "bucketWidthMs?": .integer(),
       ])
     default: nil

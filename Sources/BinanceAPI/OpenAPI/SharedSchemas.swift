@@ -99,7 +99,7 @@ enum SharedSchemas {
     "auction?": .object([
       "reason": .text, "running": .flag, "startTime": .integer(), "endTime": .integer(),
     ]),
-    "delistTime?": .integer(), "volatilityBand?": .decimal,
+    "delistTime?": .integer(), "slippageLimit?": .decimal,
   ])
 
   private static let ticker = JSONSchema.object([

@@ -29,7 +29,7 @@ public struct StreamName: Hashable, Sendable {
     case averagePrice
     /// The price that the price bands and the execution range surround.
     case referencePrice
-    /// The indicative result of a running call auction.
+    /// The indicative result of a running call auction, and its end.
     case auction
     /// `!miniTicker@arr`: the mini tickers of all symbols that traded. It is sent once a second, whichever speed is
     /// requested.

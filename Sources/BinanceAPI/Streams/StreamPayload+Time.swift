@@ -97,8 +97,8 @@ extension StreamPayload {
     }
   }
 
-  private func referencePrice(_ time: Int64, _ unit: TimeUnit) -> [UInt8]? {
-    guard let reference = try? model.bandPrice(symbol, now: time) else { return nil }
+  private func referencePrice(_ time: Int64, _ unit: TimeUnit) -> [UInt8] {
+    let reference = model.referencePrice(symbol, now: time)
     return object {
       $0.field("e", "referencePrice")
       $0.field("s", symbol.name)
@@ -112,10 +112,24 @@ extension StreamPayload {
     guard let call = symbol.schedule.auction, let indication = try? model.indication(symbol) else {
       return nil
     }
-    return object {
+    return auction(call, indication, time, unit)
+  }
+
+  /// Returns the last payload about a call, which has ended or was cancelled.
+  func auction(ended call: CallAuction, _ unit: TimeUnit) -> [UInt8] {
+    var call = call
+    call.ends = model.stamp
+    return auction(call, AuctionIndication(time: model.stamp), model.stamp, unit)
+  }
+
+  private func auction(
+    _ call: CallAuction, _ indication: AuctionIndication, _ time: Int64, _ unit: TimeUnit
+  ) -> [UInt8] {
+    object {
       head("auction", time, unit, &$0)
       AuctionJSON.write(call, of: symbol, unit, to: &$0)
       AuctionJSON.write(indication, of: call, scales: (base, quote), unit, to: &$0)
+      $0.field("status", symbol.publishedStatus.text)
     }
   }
 

@@ -71,6 +71,22 @@ public struct StreamRenderer: Sendable {
     publishCurrent(from: start, to: end, since: since, interest, model, deliver)
   }
 
+  /// Announces the end of each call that was running in `old`, the catalog before the batch that `model` reflects.
+  public mutating func renderEndedCalls(
+    since old: Catalog, interest: StreamInterest, model: ReadModel,
+    deliver: (StreamMessage) -> Void
+  ) {
+    for before in old.symbols where before.status == .auction {
+      guard let call = before.schedule.auction, let symbol = model.catalog.symbol(before.id),
+        symbol.status != .auction
+      else { continue }
+      for item in interest.wanted(name(symbol)) where item.kind == .auction {
+        let payload = StreamPayload(symbol, model).auction(ended: call, item.key.unit)
+        deliver(StreamMessage(key: item.key, payload: payload))
+      }
+    }
+  }
+
   /// Delivers an update to the one-second depth streams in `phase`, or to the immediate streams if
   /// `phase` is `nil`.
   private mutating func publish(

@@ -69,6 +69,7 @@ struct MethodTable: Sendable {
     ("order.place", .newOrder), ("order.test", .testOrder), ("order.cancel", .cancelOrder),
     ("order.cancelReplace", .cancelReplace), ("order.amend.keepPriority", .amendOrder),
     ("openOrders.cancelAll", .cancelOpenOrders), ("batchOrders.place", .batchOrders),
+    ("countdownCancelAll", .countdownCancelAll),
     ("orderList.place", .legacyOCO), ("orderList.place.oco", .newOCO),
     ("orderList.place.oto", .newOTO), ("orderList.place.otoco", .newOTOCO),
     ("orderList.place.opo", .newOPO), ("orderList.place.opoco", .newOPOCO),

@@ -146,6 +146,7 @@ extension Exchange {
       symbols.states[symbol].quote == tiers.routes.asset
       ? (quote, true)
       : share(Amounts.rateUnit, ofTrade: symbol, quantity, quote, in: tiers.routes, stamp)
+        .map { (Int64($0.exact / Int128(Amounts.rateUnit)), $0.isOfQuote) }
     guard let (whole, isOfQuote) = worth else { return }
     let today = DayVolume.day(of: stamp)
     let value =

@@ -45,6 +45,13 @@ extension Exchange {
     _ add: AddSymbol, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard isAt(Command.addSymbol(add).behaviour) else { throw .behaviourRefused }
+    var (add, selfTrade) = (add, SelfTradeRules.all)
+    if isAt(Behaviour.priceLimits) {
+      selfTrade.standard = .expireMaker
+      if add.filters.rules.slippageLimit == 0 {
+        add.filters.rules.slippageLimit = SymbolRules.standardSlippageLimit
+      }
+    }
     guard Names.isValid(add.name, Names.isMarketByte, CommandCodec.Limit.symbol),
       add.filters.isValid, add.makerRate >= 0, add.makerRate <= Amounts.rateMax,
       add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote,
@@ -58,7 +65,7 @@ extension Exchange {
     let info = SymbolInfo(
       id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id,
       status: add.isHalted || add.auction != nil ? .halt : .trading,
-      filters: filters, makerRate: add.makerRate, takerRate: add.takerRate)
+      filters: filters, makerRate: add.makerRate, takerRate: add.takerRate, selfTrade: selfTrade)
     symbols.add(info)
     findPriceRoutes()
     let symbol = SymbolIndex(symbols.states.count - 1)

@@ -14,6 +14,10 @@ extension Exchange {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
     guard isAt(Command.setSymbolFilters(set).behaviour) else { throw .behaviourRefused }
     let old = symbols.states[symbol].filters
+    var set = set
+    if set.filters.rules.slippageLimit == 0 {
+      set.filters.rules.slippageLimit = old.rules.slippageLimit
+    }
     guard set.filters.isValid, allowsSizes(of: set.filters, symbol),
       set.filters.averagePriceMinutes == old.averagePriceMinutes
     else { throw .invalidDefinition }
@@ -23,28 +27,6 @@ extension Exchange {
     updateProtection(symbol, stamp)
     publishSymbol(symbol, &events)
     return .done
-  }
-
-  mutating func protect(
-    _ command: ProtectSymbol, _ stamp: Int64, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    guard let symbol = symbols.index(of: command.symbol) else { throw .symbolUnknown }
-    guard let filters = command.protection.applied(to: symbols.states[symbol].filters) else {
-      throw .invalidDefinition
-    }
-    let old = symbols.infos[Int(symbol)]
-    symbols.setFilters(symbol, filters)
-    apply(command.protection, to: symbol, stamp)
-    if symbols.infos[Int(symbol)] != old { publishSymbol(symbol, &events) }
-    return .done
-  }
-
-  /// Applies the parts of a protection that are not filters.
-  mutating func apply(_ protection: MarketProtection, to symbol: SymbolIndex, _ stamp: Int64) {
-    let allowed = symbols.states[symbol].selfTrade.allowed | 1 << protection.selfTrade.rawValue
-    symbols.setSelfTrade(symbol, SelfTradeRules(allowed: allowed, standard: protection.selfTrade))
-    updateProtection(symbol, stamp)
-    if protection.anchor > 0 { setAnchor(symbol, to: protection.anchor, stamp) }
   }
 
   /// Returns whether the symbol can change to the tick and step size of `new`.
@@ -92,8 +74,10 @@ extension Exchange {
     clientIDs.packs = set.version >= Behaviour.compactOutcomes
     var new = settings
     new.behaviour = set.version
+    let endsBands = !isAt(Behaviour.priceLimits) && set.version >= Behaviour.priceLimits
     defer {
       findPriceRoutes()
+      if endsBands { replaceBands(stamp, &events) }
       for symbol in symbols.states.indices { updateProtection(symbol, stamp) }
     }
     return change(new, &events)

@@ -39,6 +39,11 @@ extension Exchange {
     guard ownCrossedOrders(order.side, admission, atMost: 1).isEmpty else {
       throw .auctionSelfTrade
     }
+    // A call has no takers, so a post-only order may cross the book.
+    var order = order
+    if order.type == .limitMaker, isAt(Behaviour.priceLimits) {
+      (order.type, order.timeInForce) = (.limit, .gtc)
+    }
     try plan(limit: order, &admission)
     guard order.quantity <= room(at: admission.price, order.side, admission.symbol) else {
       throw .quantityTooLarge
@@ -138,7 +143,7 @@ extension Exchange {
     count(called: slot, by: -1)
   }
 
-  private mutating func count(called slot: Int32, by change: Int) {
+  mutating func count(called slot: Int32, by change: Int) {
     let record = book.orders[slot]
     let (symbol, main) = (Int(record.symbol), shared.accounts.main(record.account))
     let stops = book.orders[view: slot].type.waitsForPrice ? change : 0
@@ -149,7 +154,22 @@ extension Exchange {
     symbols.calls[symbol].all.stops += stops
   }
 
-  /// Moves all waiting orders behind those in the public book, which can then be crossed.
+  /// Moves the first waiting order to the public book, or among the unfilled stops. Returns whether there was one.
+  mutating func releaseFromCall(_ symbol: SymbolIndex) -> Bool {
+    let (bids, asks) = (symbols.calls[Int(symbol)].bids.best, symbols.calls[Int(symbol)].asks.best)
+    guard bids >= 0 || asks >= 0 else { return false }
+    let slot = book.levels[bids >= 0 ? bids : asks].head
+    dequeue(called: slot)
+    if staysOutsideBook(slot) {
+      leaveUnfilled(slot)
+    } else {
+      makeWorking(slot)
+      book.enqueue(slot, &symbols.states[symbol])
+    }
+    return true
+  }
+
+  /// Below `Behaviour.priceLimits`, moves all waiting orders to the back of the public book, which may cross it.
   mutating func mergeCall(_ symbol: SymbolIndex) {
     for side in Side.allCases {
       while case let level = symbols.calls[Int(symbol)][side].best, level >= 0 {
@@ -168,7 +188,7 @@ extension Exchange {
     symbols.calls[Int(symbol)].counts = [:]
   }
 
-  mutating func makeWorking(_ slot: Int32) {
+  private mutating func makeWorking(_ slot: Int32) {
     let index = book.orders[slot].conditional
     let slice = slice(slot)
     let hidden = slice > 0 ? max(0, book.orders[slot].remaining - slice) : 0

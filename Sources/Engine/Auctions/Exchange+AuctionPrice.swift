@@ -1,8 +1,8 @@
 // Exchange+AuctionPrice: finds the clearing price of a call auction.
 //
-// It takes the largest volume and then the smallest surplus. Of the prices that remain, an operator's call takes the
-// highest if all have a buying surplus, and the lowest if all have a selling surplus, unless the market is protected
-// and has traded. Otherwise the price is the one nearest the anchor or the reference price, or else the midpoint.
+// It takes the largest volume and then the smallest surplus. Of the prices that remain, a market's first auction takes
+// the highest if all have a buying surplus, and the lowest if all have a selling surplus. Otherwise the price is the
+// one nearest the reference price, or else the midpoint.
 // Below `Behaviour.protectedStops`, only limit prices count, and the surplus decides in every call.
 // Not here: the trades (Exchange+Uncross).
 
@@ -72,7 +72,7 @@ extension Exchange {
     guard let lowest = best.first, let highest = best.last else { return nil }
     // The surplus would sell every stop at its limit. It falls as the price rises.
     let mayHaveStops =
-      symbols.states[symbol].isProtected && symbols.states[symbol].counters.lastPrice > 0
+      protectsStops(symbol) && symbols.states[symbol].counters.lastPrice > 0
       || isInVolatilityCall(symbol)
     if !isAt(Behaviour.protectedStops) || !mayHaveStops {
       if highest.surplus > 0 { return highest.high }

@@ -1,6 +1,5 @@
 // Exchange+LongUncross: ends a call that exceeds the budget of work over several entries.
 //
-// The orders trade where they are, and only the remainders join the public book, which is therefore never crossed.
 // Invariants: the trades and the final book are those of a call that ends in one command. Until then the status stays
 // `auction`, and no request, countdown, trigger or delisting changes an order that can trade in the auction.
 // Not here: the trades (Exchange+Uncross), the requests that wait (Exchange+Deferral).
@@ -67,24 +66,20 @@ extension Exchange {
     report(stamp, &events)
   }
 
-  /// Makes the next trade, moves the next remainder to the public book, or reopens the market.
+  /// Makes the next trade, releases the next remainder, or reopens the market.
   private mutating func advanceUncrossing(
     _ symbol: SymbolIndex, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
   ) {
-    let (bids, asks) = (symbols.calls[Int(symbol)].bids.best, symbols.calls[Int(symbol)].asks.best)
     if let (buy, sell) = firstOrders(symbol, at: price) {
       _ = trade(buy, sell, at: price, stamp, &events)
       // A trade within the call changes no public level, whose report would do this.
       symbols.markCounters(symbol)
-    } else if bids >= 0 || asks >= 0 {
-      let slot = book.levels[bids >= 0 ? bids : asks].head
+    } else if releaseFromCall(symbol) {
       work.spend()
-      dequeue(called: slot)
-      makeWorking(slot)
-      book.enqueue(slot, &symbols.states[symbol])
     } else {
       setUncrossingPrice(symbol, nil)
       setStatus(symbol, .trading, &events)
+      followQuotes(symbol, stamp)
       watchQuotes(symbol, stamp)
     }
   }

@@ -1,7 +1,8 @@
 // Exchange+Uncross: ends a call auction, and executes its orders at one price in price-time priority.
 //
-// Invariants: the book is crossed only inside this command. Both orders of a trade pay from their holds, which cover
-// the auction price because it is within both limits. Nothing can fail after the first change.
+// Invariants: the orders trade where they are, and only remainders join the public book. Both orders of a trade pay
+// from their holds, which cover the auction price because it is within both limits. Nothing can fail after the first
+// change.
 // Not here: the price (Exchange+AuctionPrice), large calls (Exchange+LongUncross), the command's time (Replica).
 
 import Schema
@@ -34,7 +35,7 @@ extension Exchange {
     }
     work.spend(symbols.calls[Int(symbol)].count)
     setStatus(symbol, .trading, &events)
-    mergeCall(symbol)
+    if !isAt(Behaviour.priceLimits) { mergeCall(symbol) }
     var left = result.volume
     while left > 0 {
       guard let (buy, sell) = firstOrders(symbol, at: result.price) else {
@@ -42,6 +43,8 @@ extension Exchange {
       }
       left -= trade(buy, sell, at: result.price, stamp, &events)
     }
+    while releaseFromCall(symbol) {}
+    followQuotes(symbol, stamp)
     resumeActivations(symbol, stamp, &events)
     watchQuotes(symbol, stamp)
     report(stamp, &events)
@@ -51,18 +54,6 @@ extension Exchange {
   /// Returns whether the call is not ending already, and all triggered stops have joined it.
   func mayUncross(_ symbol: SymbolIndex) -> Bool {
     !isUncrossing(symbol) && !(isAt(Behaviour.protectedStops) && hasTriggerWork(symbol))
-  }
-
-  /// Returns whether the price lies outside a volatility call's collar. Below `Behaviour.protectedStops`, the only
-  /// collar is twice the band from the reference price.
-  private func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: SymbolIndex) -> Bool {
-    let band = symbols.states[symbol].filters.rules.volatilityBand
-    guard call.cause != .operator, band > 0 else { return false }
-    if let anchor = symbols[anchor: symbol] {
-      return !Collar.range(anchor.extensions, band: band, around: anchor.price).contains(price)
-    }
-    return call.cause == .volatility
-      && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
   }
 
   /// Returns the first bid and the first ask that can trade at `price`, from the public book or the call.
@@ -80,20 +71,31 @@ extension Exchange {
     return price > 0 && buy >= 0 && sell >= 0 ? (buy, sell) : nil
   }
 
-  /// Trades a bid against an ask, and returns the quantity. The later order is reported as the taker.
+  /// Trades a bid against an ask, and returns the quantity. The later order is reported as the taker, unless only
+  /// that one is post-only.
   mutating func trade(
     _ buy: Int32, _ sell: Int32, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
   ) -> Int64 {
     let symbol = book.orders[buy].symbol
     work.spend()
-    let isBuyerMaker = book.orders[detail: buy].priority < book.orders[detail: sell].priority
+    let isBuyerMaker = makerRank(buy) < makerRank(sell)
     let (maker, taker) = isBuyerMaker ? (buy, sell) : (sell, buy)
     touchLeg(maker, stamp, &events)
     touchLeg(taker, stamp, &events)
     let quantity = min(left(buy), left(sell))
-    guard let quote = quoteAmount(price, quantity, symbol, completesOnlyBuy: left(buy) < left(sell))
+    var lost = book.orders[detail: taker].fractions.lost
+    guard
+      let quote = quoteAmount(
+        price, quantity, symbol, completesOnlyBuy: left(buy) < left(sell),
+        roundsUp: {
+          guard isBuyerMaker || canPay($0, for: quantity, of: buy) else { return false }
+          return isBuyerMaker
+            == (quantity == left(maker)
+              && repays(book.orders[taker].side, price, quantity, symbol, &lost))
+        })
     else { preconditionFailure("the trade's quote amount overflows") }
-    let fees = settleAuction(buy, sell, isBuyerMaker: isBuyerMaker, quantity, quote, stamp)
+    book.orders[detail: taker].fractions.lost = lost
+    let fees = settleAuction(buy, sell, isBuyerMaker: isBuyerMaker, price, quantity, quote, stamp)
     let id = record(
       tradeOf: book.orders[taker].account, isFirstFill: book.orders.view(taker).executed == 0,
       executedQuote: book.orders.view(taker).executedQuote, maker, price, quantity, quote, fees,
@@ -109,6 +111,19 @@ extension Exchange {
     if left(maker) == 0 { close(filled: maker, stamp, &events) }
     if left(taker) == 0 { close(filled: taker, stamp, &events) }
     return quantity
+  }
+
+  private func makerRank(_ slot: Int32) -> (Int, UInt64) {
+    let isPostOnly = isAt(Behaviour.priceLimits) && book.orders[view: slot].type == .limitMaker
+    return (isPostOnly ? 0 : 1, book.orders[detail: slot].priority)
+  }
+
+  /// Returns whether the owner of a bid can pay an amount for a fill, and still lock the funds for the remainder.
+  private func canPay(_ amount: Int64, for quantity: Int64, of buy: Int32) -> Bool {
+    let (record, left) = (book.orders[buy], left(buy))
+    return shared.ledger.free(record.account, symbols.states[record.symbol].quote) - amount
+      >= hold(.buy, price: record.price, left: left - quantity, record.symbol)
+      - hold(.buy, price: record.price, left: left, record.symbol)
   }
 
   // An iceberg trades its hidden quantity first, so it keeps its place in the queue.

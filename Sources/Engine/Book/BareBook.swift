@@ -111,8 +111,8 @@ extension SymbolState {
   // Creates a symbol with no assets and a tick size of 1.
   fileprivate init(bare: ()) {
     self.init(
-      id: SymbolID(0), base: AssetID(0), quote: AssetID(0), baseUnit: 1, makerRate: 0,
-      takerRate: 0,
+      id: SymbolID(0), base: AssetID(0), quote: AssetID(0), baseUnit: 1, quoteUnit: 1,
+      makerRate: 0, takerRate: 0,
       filters: SymbolFilters(
         minPrice: 0, maxPrice: 0, tickSize: 1, minQuantity: 0, maxQuantity: 0, stepSize: 1),
       status: .trading, buckets: 0)

@@ -26,6 +26,8 @@ struct Book: ~Copyable {
   private(set) var touched = List<TouchedLevel>()
   /// Whether to track changed levels. `BareBook` turns this off.
   var tracksChanges = true
+  /// The current taker's fractions, until it has a slot or has finished matching.
+  var takerFractions = RoundingFractions()
 
   /// Appends an open order to its level's queue. `known` is the level, or -1 to look it up.
   mutating func enqueue(_ slot: Int32, _ state: inout SymbolState, known: Int32 = -1) {

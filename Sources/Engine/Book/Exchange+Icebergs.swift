@@ -13,7 +13,8 @@ extension Exchange {
   mutating func replenishIfNeeded(_ slot: Int32) {
     let record = book.orders[slot]
     guard record.conditional >= 0, book.conditionals[record.conditional].hidden > 0,
-      record.remaining == 0 || isLossy(record.price, record.remaining, record.symbol)
+      record.remaining == 0
+        || isLossy(slice: record.remaining, at: record.price, record.side, record.symbol)
     else { return }
     replenish(slot)
   }

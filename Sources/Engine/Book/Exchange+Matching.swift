@@ -1,7 +1,7 @@
 // Exchange+Matching: matches a taker against the opposite side of the book in price-time priority. Settlement
 // is immediate: each trade is posted to the ledger as it is matched.
 //
-// Invariants: trades execute at the maker's price, or at the band's edge (Exchange+Halts). A fill never
+// Invariants: trades execute at the maker's price. A fill never
 // exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were
 // already checked (Exchange+Plan).
 // Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees),
@@ -17,6 +17,7 @@ extension Exchange {
     _ events: inout EventBatch
   ) -> Int64 {
     if discount.isOn { openBudget(taker, admission) }
+    if admission.slot >= 0 { book.takerFractions = book.orders[detail: admission.slot].fractions }
     var left = admission.quantity
     while left > 0 {
       let maker = book.nextMaker(
@@ -43,8 +44,9 @@ extension Exchange {
       touchLeg(maker, stamp, &events)
       let quantity = min(left, book.orders[maker].remaining)
       left -= quantity
-      trade(&taker, admission, maker, price, quantity, isLast: left == 0, stamp, &events)
+      trade(&taker, admission, maker, price, quantity, left: left, stamp, &events)
     }
+    if admission.slot >= 0 { book.orders[detail: admission.slot].fractions = book.takerFractions }
     if admission.bandReference > 0, left < admission.quantity, taker.executed > 0,
       anchorPrice(admission.symbol) == 0
     {
@@ -53,17 +55,25 @@ extension Exchange {
     return left
   }
 
+  /// Makes one trade, after which the taker has `left` to match.
   private mutating func trade(
     _ taker: inout OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
-    _ quantity: Int64, isLast: Bool, _ stamp: Int64, _ events: inout EventBatch
+    _ quantity: Int64, left: Int64, _ stamp: Int64, _ events: inout EventBatch
   ) {
     let symbol = admission.symbol
-    let isFilled = quantity == left(maker)
-    let completesOnlyBuy = isLast != isFilled && isLast == (taker.side == .buy)
-    guard let quote = quoteAmount(price, quantity, symbol, completesOnlyBuy: completesOnlyBuy)
-    else {
-      preconditionFailure("the trade's quote amount overflows")
-    }
+    let (isLast, isFilled, isBuyer) = (left == 0, quantity == self.left(maker), taker.side == .buy)
+    var (lost, isRoundedUp) = (book.takerFractions.lost, false)
+    guard
+      let quote = quoteAmount(
+        price, quantity, symbol, completesOnlyBuy: isLast != isFilled && isLast == isBuyer,
+        roundsUp: {
+          guard !isBuyer || canPay($0, left: left, admission) else { return false }
+          isRoundedUp = isBuyer != (isFilled && repays(taker.side, price, quantity, symbol, &lost))
+          return isRoundedUp
+        })
+    else { preconditionFailure("the trade's quote amount overflows") }
+    book.takerFractions.lost = lost
+    if isRoundedUp, isBuyer, admission.price > 0 { discount.giveUpUnit() }
     var fees =
       isDiscounted(taker, maker)
       ? settleDiscounted(taker, admission, maker, quantity, quote, stamp)
@@ -109,13 +119,14 @@ extension Exchange {
       symbols.states[symbol].counters.volumeLimit.note(price: price, lastPrice: last)
     }
     if tiers.isOn { countVolume(taker, maker, price, quantity, quote, fees, stamp) }
-    let id = TradeID(symbols.states[symbol].counters.nextTrade)
+    let (id, number) = (TradeID(symbols.states[symbol].counters.nextTrade), nextPriceNumber(symbol))
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
     symbols.recordTrade(
       symbol, price: price, base: quantity, quote: quote, stamp: stamp,
-      keepsHigh: isAt(Behaviour.fairRounding))
+      behaviour: settings.behaviour)
+    if isAt(Behaviour.priceLimits) { symbols.changeMark(symbol) { $0.follow(price, at: stamp) } }
     if symbols.states[symbol].waitingOrders > 0 {
-      triggers[symbol].prices.append(TradePrice(trade: id.value, price: price))
+      triggers[symbol].prices.append(NumberedPrices(number: number, prices: stopPrices(symbol)))
     }
 
     if injector.has(.countsNotLowered) { return id }
@@ -154,9 +165,17 @@ extension Exchange {
     let makerRate = max(0, book.orders[view: maker].makerRate)
     let base = symbols.states[symbol].base
     let quoteAsset = symbols.states[symbol].quote
+    let rule = commissionRule
+    let price = book.orders[maker].price
+    let isDivisible = isBaseDivisible(
+      symbol, limit: taker.side == .buy ? taker.price : price, price)
     if taker.side == .buy {
-      let takerFee = Amounts.commission(on: quantity, rate: taker.takerRate)
-      let makerFee = Amounts.commission(on: quote, rate: makerRate)
+      let takerFee = rule.fee(
+        on: quantity, rate: taker.takerRate, isDivisible: isDivisible, &book.takerFractions.received
+      )
+      let makerFee = rule.fee(
+        on: quote, rate: makerRate, isDivisible: true,
+        &book.orders[detail: maker].fractions.received)
       shared.ledger.settle(
         quoteAsset, from: admission.account, unlocking: 0, to: makerAccount, amount: quote,
         fee: makerFee, feesTo: AccountTable.fees)
@@ -170,9 +189,11 @@ extension Exchange {
         maker: makerFee, taker: takerFee, makerAsset: quoteAsset, takerAsset: base,
         takerRate: taker.takerRate)
     }
-    let takerFee = Amounts.commission(on: quote, rate: taker.takerRate)
-    let makerFee = Amounts.commission(on: quantity, rate: makerRate)
-    let price = book.orders[maker].price
+    let takerFee = rule.fee(
+      on: quote, rate: taker.takerRate, isDivisible: true, &book.takerFractions.received)
+    let makerFee = rule.fee(
+      on: quantity, rate: makerRate, isDivisible: isDivisible,
+      &book.orders[detail: maker].fractions.received)
     var unlocked =
       hold(.buy, price: price, left: left, symbol)
       - hold(.buy, price: price, left: left - quantity, symbol)

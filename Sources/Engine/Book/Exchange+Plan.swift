@@ -109,7 +109,7 @@ extension Exchange {
     }
   }
 
-  // Returns the cost of buying `quantity`. Walks the asks trade by trade, because each trade's
+  // Returns the highest cost of buying `quantity`. Walks the asks trade by trade, because each trade's
   // quote amount is rounded separately.
   private func checkCost(
     of quantity: Int64, within free: Int64, _ admission: OrderAdmission
@@ -133,7 +133,8 @@ extension Exchange {
       let isTrade = admission.mode == .none || !isSelf(admission, visit.slot)
       let cost = quoteAmount(
         visit.price, traded, admission.symbol,
-        completesOnlyBuy: isTrade && traded == left && !visit.completesOrder(traded))
+        completesOnlyBuy: isTrade && traded == left && !visit.completesOrder(traded),
+        roundsUp: { _ in isTrade })
       guard let cost, cost <= budget else { throw .insufficientBalance }
       budget -= cost
       left -= traded
@@ -185,9 +186,13 @@ extension Exchange {
       if admission.mode == .expireMaker, isSelf(admission, visit.slot) { continue }
       price = visit.price
       let traded = min(affordable(at: price, budget, symbol), visit.quantity)
+      let isBuyer = book.orders[visit.slot].side == .sell
+      // The budget must hold whichever way a lossy fill rounds.
       let cost = quoteAmount(
-        price, traded, symbol,
-        completesOnlyBuy: book.orders[visit.slot].side == .buy && visit.completesOrder(traded))
+        price, traded, symbol, completesOnlyBuy: !isBuyer && visit.completesOrder(traded),
+        roundsUp: { _ in
+          isBuyer || visit.completesOrder(traded) && isLossy(price, traded, for: .sell, symbol)
+        })
       guard let cost, cost <= budget, quantity <= Amounts.amountMax - traded
       else { return (quantity, false) }
       budget -= cost

@@ -1,29 +1,81 @@
-// Exchange+Rounding: keeps buyers from gaining by the rounding of tiny fills, from `Behaviour.fairRounding` on.
+// Exchange+Rounding: rounds a fill's quote amount against the taker, so that the choice of small fills never pays.
 //
-// A fill is lossy if rounding its quote amount down would take more than 0.2 % of its value. Every fill completes the
-// SELL order, completes the BUY order, or uses up an iceberg's slice. The first kind happens once per SELL order. A
-// lossy fill of the second kind rounds up, which the buyer's hold covers. A slice is never lossy.
-// Not here: the rejection of small slices (Schema's PlaceOrder+Checks).
+// A fill is lossy if rounding changes its value by more than 0.2 %. The owner of a resting order could gain that from
+// every taker, so an iceberg's slice is never lossy, and lossy fills that complete resting orders round together.
+// Not here: the rejection of small slices (Schema's PlaceOrder+Checks), commission (CommissionRule).
 
 import Schema
 
+/// The parts of a unit that an order carries from one fill to the next.
+struct RoundingFractions: Equatable {
+  /// By how much its exact commission in the received asset exceeds a whole number, in `Amounts.rateUnit`ths.
+  var received: UInt32 = 0
+  /// The same in the discount asset.
+  var discounted: UInt32 = 0
+  /// What it has lost as the taker of lossy fills that completed resting orders, in `baseUnit`ths.
+  var lost: UInt32 = 0
+
+  var isValid: Bool { max(received, discounted, lost) < Amounts.rateUnit }
+}
+
 extension Exchange {
   /// Returns a fill's quote amount, or `nil` if it overflows.
+  ///
+  /// - Parameters:
+  ///   - completesOnlyBuy: Below `Behaviour.takerRounding`, only such a fill rounds up, and only if it is lossy.
+  ///   - roundsUp: Decides from that version on. It gets the amount rounded up.
   @inline(__always)
   func quoteAmount(
     _ price: Int64, _ quantity: Int64, _ symbol: SymbolIndex,
-    completesOnlyBuy: @autoclosure () -> Bool
+    completesOnlyBuy: @autoclosure () -> Bool, roundsUp: (Int64) -> Bool
   ) -> Int64? {
     let unit = symbols.states[symbol].baseUnit
-    guard let quote = Amounts.scaled(price, times: quantity, over: unit) else { return nil }
-    if quote >= Amounts.fairQuoteMin { return quote }
-    return isLossy(price, quantity, symbol) && completesOnlyBuy() && !injector.has(.dustRoundsDown)
-      ? quote + 1 : quote
+    guard let (quote, isExact) = Amounts.scaledExactly(price, times: quantity, over: unit) else {
+      return nil
+    }
+    if isExact || injector.has(.amountRoundsDown) { return quote }
+    let isUp =
+      isAt(Behaviour.takerRounding)
+      ? roundsUp(quote + 1) : isLossy(price, quantity, for: .sell, symbol) && completesOnlyBuy()
+    return isUp ? quote + 1 : quote
   }
 
-  func isLossy(_ price: Int64, _ quantity: Int64, _ symbol: SymbolIndex) -> Bool {
+  /// Returns whether an inexact fill that completes a resting order rounds in favour of a taker on `side`. It does if
+  /// it is lossy, and earlier such fills have cost the taker what it now gains. Updates `lost`.
+  func repays(
+    _ side: Side, _ price: Int64, _ quantity: Int64, _ symbol: SymbolIndex, _ lost: inout UInt32
+  ) -> Bool {
+    guard isLossy(price, quantity, for: side, symbol), !injector.has(.dustUnrepaid) else {
+      return false
+    }
+    // A lossy fill is worth less than 500 units, so the product fits.
+    let unit = symbols.states[symbol].baseUnit
+    let rest = price * quantity % unit
+    let sum = Int64(lost) + (side == .buy ? unit - rest : rest)
+    lost = UInt32(sum % unit)
+    return sum >= unit
+  }
+
+  /// Returns whether a buying taker can pay an amount for a fill, and then `left` at its limit price. Its funds cover
+  /// the order's value rounded up, but not always every fill rounded up.
+  func canPay(_ amount: Int64, left: Int64, _ admission: OrderAdmission) -> Bool {
+    guard admission.price > 0, !admission.isCosted else { return true }
+    let free = shared.ledger.free(admission.account, symbols.states[admission.symbol].quote)
+    return free - amount >= hold(.buy, price: admission.price, left: left, admission.symbol)
+  }
+
+  /// Returns whether rounding against the trader on `side` would cost it more than 0.2 %.
+  func isLossy(_ price: Int64, _ quantity: Int64, for side: Side, _ symbol: SymbolIndex) -> Bool {
     isAt(Behaviour.fairRounding)
-      && Amounts.isLossy(price, times: quantity, over: symbols.states[symbol].baseUnit)
+      && Amounts.isLossy(
+        price, times: quantity, over: symbols.states[symbol].baseUnit, up: side == .buy)
+  }
+
+  /// Returns whether the slice of an iceberg on `side` is too small.
+  func isLossy(slice: Int64, at price: Int64, _ side: Side, _ symbol: SymbolIndex) -> Bool {
+    Amounts.isLossy(
+      slice: slice, at: price, side, baseUnit: symbols.states[symbol].baseUnit,
+      behaviour: settings.behaviour)
   }
 
   /// Returns the size of an iceberg's slices, or 0 for another order. If its price was unknown when it was accepted, a
@@ -32,7 +84,7 @@ extension Exchange {
     guard book.orders.hasTerms(slot) else { return 0 }
     let (view, state) = (book.orders[view: slot], symbols.states[book.orders[slot].symbol])
     let slice = view.extras.terms.icebergQuantity
-    guard isLossy(view.price, slice, book.orders[slot].symbol),
+    guard isLossy(slice: slice, at: view.price, view.side, book.orders[slot].symbol),
       let least = Amounts.scaled(
         Amounts.fairQuoteMin, times: state.baseUnit, over: view.price, up: true)
     else { return slice }

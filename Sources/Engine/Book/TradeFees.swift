@@ -3,10 +3,10 @@
 // A side pays in the discount asset if its order was accepted with a discount and its free balance
 // covers the trade's entire commission. Otherwise it pays the regular rate in the asset that it
 // receives. A maker with a rebate pays nothing.
-// Invariants: commission is rounded down once per price conversion and charged in a single asset.
+// Invariants: a trade's commission is charged in a single asset.
 // It never uses funds that the order still needs for its own trades. Nothing here can fail.
 // Not here: trades without a discount (Exchange+Matching), eligibility (DiscountTable),
-// conversion (PriceRoutes).
+// conversion (PriceRoutes), rounding (CommissionRule).
 
 import Schema
 
@@ -28,6 +28,9 @@ struct TradeFees {
 /// One side of a trade.
 private struct TradeSide {
   var account: AccountIndex
+  /// The order's slot, or -1 for a taker that is matching.
+  var slot: Int32
+  var limit: Int64
   var received: AssetID
   var amount: Int64
   var rate: Int64
@@ -60,8 +63,9 @@ extension Exchange {
     } else if admission.price > 0 {
       // A triggered stop's limit can be far beyond its funds.
       let unit = symbols.states[admission.symbol].baseUnit
-      need =
-        Amounts.scaled(admission.price, times: admission.quantity, over: unit, up: true) ?? .max
+      need = max(
+        Amounts.scaled(admission.price, times: admission.quantity, over: unit, up: true) ?? .max,
+        isAt(Behaviour.takerRounding) ? admission.needed : 0)
     } else if taker.quoteOrderQuantity > 0 {
       need = taker.quoteOrderQuantity
     } else {
@@ -78,9 +82,10 @@ extension Exchange {
     let symbol = admission.symbol
     let isBuyer = taker.side == .buy
     let resting = book.orders[maker].account
+    let price = book.orders[maker].price
     var unlocked = quantity
     if !isBuyer {
-      let (left, price) = (self.left(maker), book.orders[maker].price)
+      let left = self.left(maker)
       unlocked =
         hold(.buy, price: price, left: left, symbol)
         - hold(.buy, price: price, left: left - quantity, symbol)
@@ -94,17 +99,17 @@ extension Exchange {
       isBuyer ? quoteAsset : asset, from: admission.account, unlocking: 0, to: resting,
       amount: isBuyer ? quote : quantity, fee: 0, feesTo: AccountTable.fees)
     let makerView = book.orders[view: maker]
-    let taking = side(of: taker, isMaker: false, admission.account, symbol, quantity, quote)
-    let making = side(of: makerView, isMaker: true, resting, symbol, quantity, quote)
+    let taking = side(of: taker, slot: -1, admission.account, symbol, quantity, quote)
+    let making = side(of: makerView, slot: maker, resting, symbol, quantity, quote)
     // Charge the buyer first. The seller may be the same account, so an order list's proceeds must
     // be locked before the seller pays.
-    let buyer = charge(isBuyer ? taking : making, symbol, quantity, quote, stamp)
+    let buyer = charge(isBuyer ? taking : making, symbol, price, quantity, quote, stamp)
     let fee = buyer.asset == asset ? buyer.fee : 0
     let slot = isBuyer ? admission.slot : maker
     if slot >= 0, book.orders[slot].conditional >= 0 {
       keepProceeds(slot, quantity, fee: fee, soldBy: isBuyer ? resting : admission.account)
     }
-    let seller = charge(isBuyer ? making : taking, symbol, quantity, quote, stamp)
+    let seller = charge(isBuyer ? making : taking, symbol, price, quantity, quote, stamp)
     let (own, other) = isBuyer ? (buyer, seller) : (seller, buyer)
     return TradeFees(
       maker: other.fee, taker: own.fee, makerAsset: other.asset, takerAsset: own.asset,
@@ -113,14 +118,15 @@ extension Exchange {
 
   /// Settles a trade between two resting orders. Both pay their maker rate, and neither gets a rebate.
   mutating func settleAuction(
-    _ buy: Int32, _ sell: Int32, isBuyerMaker: Bool, _ quantity: Int64, _ quote: Int64,
+    _ buy: Int32, _ sell: Int32, isBuyerMaker: Bool, _ price: Int64, _ quantity: Int64,
+    _ quote: Int64,
     _ stamp: Int64
   ) -> TradeFees {
     let (symbol, limit, left) = (book.orders[buy].symbol, book.orders[buy].price, left(buy))
     let buying = side(
-      of: book.orders.view(buy), isMaker: true, book.orders[buy].account, symbol, quantity, quote)
+      of: book.orders.view(buy), slot: buy, book.orders[buy].account, symbol, quantity, quote)
     let selling = side(
-      of: book.orders.view(sell), isMaker: true, book.orders[sell].account, symbol, quantity, quote)
+      of: book.orders.view(sell), slot: sell, book.orders[sell].account, symbol, quantity, quote)
     let unlocked =
       hold(.buy, price: limit, left: left, symbol)
       - hold(.buy, price: limit, left: left - quantity, symbol)
@@ -132,10 +138,10 @@ extension Exchange {
       buying.received, from: selling.account, unlocking: quantity, to: buying.account,
       amount: quantity, fee: 0,
       feesTo: AccountTable.fees)
-    let buyer = charge(buying, symbol, quantity, quote, stamp)
+    let buyer = charge(buying, symbol, price, quantity, quote, stamp)
     keepProceeds(
       buy, quantity, fee: buyer.asset == buying.received ? buyer.fee : 0, soldBy: selling.account)
-    let seller = charge(selling, symbol, quantity, quote, stamp)
+    let seller = charge(selling, symbol, price, quantity, quote, stamp)
     let (maker, taker) = isBuyerMaker ? (buyer, seller) : (seller, buyer)
     return TradeFees(
       maker: maker.fee, taker: taker.fee, makerAsset: maker.asset, takerAsset: taker.asset,
@@ -144,34 +150,53 @@ extension Exchange {
 
   @inline(__always)
   private func side(
-    of view: OrderView, isMaker: Bool, _ account: AccountIndex, _ symbol: SymbolIndex,
+    of view: OrderView, slot: Int32, _ account: AccountIndex, _ symbol: SymbolIndex,
     _ quantity: Int64, _ quote: Int64
   ) -> TradeSide {
-    let isBuyer = view.side == .buy
+    let (isBuyer, isMaker) = (view.side == .buy, slot >= 0)
     let terms = view.extras.discount
     return TradeSide(
-      account: account,
+      account: account, slot: slot, limit: view.price,
       received: isBuyer ? symbols.states[symbol].base : symbols.states[symbol].quote,
       amount: isBuyer ? quantity : quote, rate: isMaker ? view.makerRate : view.takerRate,
       discounted: discount.isOn && terms.isOn ? Int64(isMaker ? terms.maker : terms.taker) : nil,
       budget: isMaker ? .max : discount.budget)
   }
 
-  // Charges one side's commission. Paying from the received amount always succeeds: even in a
-  // self-trade, both commissions total at most a fifth of the trade.
+  // Charges one side's commission, and updates its order's fractions.
   private mutating func charge(
-    _ side: TradeSide, _ symbol: SymbolIndex, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
+    _ side: TradeSide, _ symbol: SymbolIndex, _ price: Int64, _ quantity: Int64, _ quote: Int64,
+    _ stamp: Int64
   ) -> (fee: Int64, asset: AssetID, rate: Int64) {
     if side.rate < 0 { return (0, side.received, 0) }
-    if let rate = side.discounted,
-      let fee = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp)?.amount,
-      fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget
-    {
-      pay(fee, discount.asset, side.account)
-      if side.budget != .max { discount.budget -= fee }
-      return (fee, discount.asset, rate)
+    var fractions = side.slot < 0 ? book.takerFractions : book.orders[detail: side.slot].fractions
+    defer {
+      if side.slot < 0 {
+        book.takerFractions = fractions
+      } else {
+        book.orders[detail: side.slot].fractions = fractions
+      }
     }
-    let fee = Amounts.commission(on: side.amount, rate: side.rate)
+    if let rate = side.discounted,
+      let share = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp)
+    {
+      var fraction = fractions.discounted
+      let fee = commissionRule.fee(
+        exact: share.exact, isDivisible: discount.routes.unit > 1, &fraction)
+      if fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget {
+        pay(fee, discount.asset, side.account)
+        if side.budget != .max { discount.budget -= fee }
+        fractions.discounted = fraction
+        return (fee, discount.asset, rate)
+      }
+    }
+    let isDivisible =
+      side.received == symbols.states[symbol].quote
+      || isBaseDivisible(symbol, limit: side.limit, price)
+    let due = commissionRule.fee(
+      on: side.amount, rate: side.rate, isDivisible: isDivisible, &fractions.received)
+    // In a tiny self-trade, the buyer's commission can have taken the unit that the seller has received.
+    let fee = min(due, shared.ledger.free(side.account, side.received))
     pay(fee, side.received, side.account)
     return (fee, side.received, side.rate)
   }
@@ -180,4 +205,10 @@ extension Exchange {
     if injector.has(.discountUntaken), asset == discount.asset { return }
     if fee > 0 { shared.ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }
+}
+
+extension DiscountTable {
+  /// Takes a unit from the taker's budget, because a fill has rounded up. The budget assumed that only one would.
+  @inline(__always)
+  mutating func giveUpUnit() { if budget != .max, budget > 0 { budget -= 1 } }
 }

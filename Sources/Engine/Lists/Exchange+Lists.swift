@@ -83,11 +83,12 @@ extension Exchange {
       leg.type == .limitMaker ? leg.price : leg.conditional.stopPrice
     }
     let (high, low) = (price(above), price(below))
-    let last = placing ? symbols.states[symbol].counters.lastPrice : 0
     if high > 0, low > 0, high <= low { throw .pricesNotRelated }
-    guard last > 0 else { return }
-    if high > 0, high <= last { throw .pricesNotRelated }
-    if low > 0, low >= last { throw .pricesNotRelated }
+    guard placing, case let prices = deferred.arrivalPrices ?? pricesForNewStops(symbol) else {
+      return
+    }
+    if high > 0, prices.reach(high, above: true) { throw .pricesNotRelated }
+    if low > 0, prices.reach(low, above: false) { throw .pricesNotRelated }
   }
 
   private func checkIDs(

@@ -21,8 +21,10 @@ enum OrderPhase: UInt8 {
   case pending = 4
   /// Waiting for the end of a call auction.
   case called = 5
+  /// A triggered stop-market order, waiting outside the book for a quote within its limit.
+  case unfilled = 6
 
-  /// Whether the order can trade at its limit price without a further condition.
+  /// Whether the order is in the book or in a call.
   var isWorking: Bool { self == .working || self == .called }
 }
 
@@ -36,7 +38,7 @@ struct ConditionalState: Equatable {
   /// The price from which a trailing order tracks, or 0 before the first trade. See TrailingStops.
   var extreme: Int64 = 0
   /// A triggered order's number in the activation queue, or 0 until it has one. Before the trigger, this is the
-  /// first trade id that can affect the order.
+  /// first price number that can affect the order.
   var activation: UInt64 = 0
   /// The order's node in `TriggerTable.heaps`, or -1. It is not stored.
   var node: Int32 = -1
@@ -88,7 +90,7 @@ extension Exchange {
     let view = book.orders[view: slot]
     let price: Int64
     switch conditional.phase {
-    case .working, .called: price = view.price
+    case .working, .called, .unfilled: price = view.price
     case .waiting, .following, .fired: price = conditional.holdPrice
     case .pending: return 0
     }

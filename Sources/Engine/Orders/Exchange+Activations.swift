@@ -14,18 +14,23 @@ extension Exchange {
   /// Runs the activations that the command caused, directly or indirectly.
   @inline(__always)
   mutating func runActivations(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch) {
-    // A cancel must not spend the requests' budget on earlier triggers.
-    if symbols.states[symbol].waitingOrders > 0, work.matches > 0 || !isAt(Behaviour.boundedWork) {
+    let hasPrice = followQuotes(symbol, stamp)
+    guard symbols.states[symbol].waitingOrders > 0 else { return }
+    // A cancel or a quote must not spend the requests' budget on earlier triggers.
+    if work.matches > 0 || work.foundNoTriggers || !isAt(Behaviour.boundedWork) {
       resumeActivations(symbol, stamp, &events)
+    } else if hasPrice {
+      triggers[symbol].prices.store(symbol, &shared.writer)
     }
   }
 
-  /// Below `Behaviour.boundedWork`, runs activations left over from earlier commands before an order is evaluated.
-  /// Their effects and events remain even if the order is rejected.
+  /// Prepares for a new order. Below `Behaviour.boundedWork`, this runs the activations left over from earlier
+  /// commands, whose effects and events remain even if the order is rejected.
   @inline(__always)
-  mutating func finishActivations(_ market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
-    guard !isAt(Behaviour.boundedWork), let symbol = symbols.index(of: market) else { return }
-    runActivations(symbol, stamp, &events)
+  mutating func beginOrder(on market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
+    guard let symbol = symbols.index(of: market) else { return }
+    work.foundNoTriggers = isAt(Behaviour.priceLimits) && !hasTriggerWork(symbol)
+    if !isAt(Behaviour.boundedWork) { runActivations(symbol, stamp, &events) }
   }
 
   /// Checks the symbol's triggers and runs its activations, as far as the budget allows.
@@ -46,6 +51,7 @@ extension Exchange {
       } else {
         activate(next, stamp, &events)
       }
+      followQuotes(symbol, stamp)
       activationsRun += 1
     }
     work.matches = matches
@@ -56,7 +62,7 @@ extension Exchange {
   }
 
   private mutating func activate(_ slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
-    unpark(slot, .fired)
+    unpark(slot, phase(slot))
     let side = book.orders[view: slot].side
     shared.ledger.release(
       book.orders[slot].account, heldAsset(side, book.orders[slot].symbol), amount: held(slot))
@@ -68,7 +74,7 @@ extension Exchange {
     enter(slot, type: book.orders[view: slot].type.working, stamp, &events)
   }
 
-  /// Returns whether a triggered stop has matched before, and was interrupted by the limit of matches.
+  /// Returns whether a triggered stop has run before, and was left unfilled or interrupted by the limit of matches.
   func hasBegun(_ slot: Int32) -> Bool { book.orders[view: slot].workingAt >= 0 }
 
   /// Puts an interrupted stop back at the front of the activation queue, and locks its funds again.
@@ -79,8 +85,7 @@ extension Exchange {
     let free = shared.ledger.free(record.account, symbols.states[record.symbol].quote)
     let affordable = Amounts.scaled(free, times: symbols.states[record.symbol].baseUnit, over: left)
     withConditional(slot) {
-      // The first order in the book took number 1, so no other activation has it.
-      ($0.phase, $0.activation) = (.fired, 1)
+      ($0.phase, $0.activation) = (.fired, Self.interruptedNumber)
       if record.side == .buy { $0.holdPrice = min($0.holdPrice, affordable ?? .max) }
     }
     lock(slot)
@@ -191,8 +196,7 @@ extension Exchange {
 
   /// Locks a conditional order's funds and parks it outside the book until it triggers.
   mutating func wait(_ slot: Int32, _ admission: OrderAdmission) {
-    let since =
-      isAt(Behaviour.boundedWork) ? symbols.states[admission.symbol].counters.nextTrade : 0
+    let since = isAt(Behaviour.boundedWork) ? nextPriceNumber(admission.symbol) : 0
     withConditional(slot) {
       $0.phase = admission.phase
       $0.activation = admission.phase == .fired ? 0 : UInt64(since)

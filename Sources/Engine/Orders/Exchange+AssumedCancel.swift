@@ -14,14 +14,16 @@ extension Exchange {
     return (0..<3).map { lists[list].slots[$0] }.filter { $0 >= 0 }
   }
 
-  /// Temporarily removes the orders returned by `ordersClosed(byCancelling:)` from the book and from
+  /// Temporarily removes the orders returned by `ordersClosed(byCancelling:)` from the book or the call and from
   /// the account's order counts, and releases their holds.
   mutating func hide(_ slots: [Int32]) {
     for slot in slots {
       let record = book.orders[slot]
-      if phase(slot) == .working {
-        book.hide(slot, left: left(slot), &symbols.states[record.symbol])
+      if phase(slot).isWorking {
+        let left = left(slot)
+        withLadder(of: slot) { $0.hide(slot, left: left, &$1) }
       }
+      if phase(slot) == .called { count(called: slot, by: -1) }
       removeFromOpenOrders(record)
       if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
     }
@@ -32,10 +34,25 @@ extension Exchange {
   mutating func restore(_ slots: [Int32]) {
     assumeHoldsReleased(slots, sign: -1)
     for slot in slots.reversed() {
-      let symbol = book.orders[slot].symbol
       if book.orders.hasTerms(slot) { count(conditional: slot, by: 1) }
       restoreToOpenOrders(slot)
-      if phase(slot) == .working { book.restore(slot, left: left(slot), &symbols.states[symbol]) }
+      if phase(slot) == .called { count(called: slot, by: 1) }
+      if phase(slot).isWorking {
+        let left = left(slot)
+        withLadder(of: slot) { $0.restore(slot, left: left, &$1) }
+      }
+    }
+  }
+
+  /// Calls `body` with the side of the public book or of the call that has the order.
+  private mutating func withLadder(of slot: Int32, _ body: (inout Book, inout Ladder) -> Void) {
+    let (symbol, side) = (book.orders[slot].symbol, book.orders[slot].side)
+    if phase(slot) == .called {
+      body(&book, &symbols.calls[Int(symbol)][side])
+    } else if side == .buy {
+      body(&book, &symbols.states[symbol].bids)
+    } else {
+      body(&book, &symbols.states[symbol].asks)
     }
   }
 
@@ -75,21 +92,16 @@ extension Exchange {
 extension Book {
   /// Temporarily removes an order from its price level. `left` is its remaining quantity, including the
   /// hidden part of an iceberg.
-  fileprivate mutating func hide(_ slot: Int32, left: Int64, _ state: inout SymbolState) {
+  fileprivate mutating func hide(_ slot: Int32, left: Int64, _ ladder: inout Ladder) {
     let record = orders[slot]
     unlink(record)
     levels[record.level].quantity -= record.remaining
     levels[record.level].hidden -= left - record.remaining
     let level = levels[record.level]
-    guard level.count == 0 else { return }
-    if record.side == .buy {
-      levels.unlink(&state.bids, level)
-    } else {
-      levels.unlink(&state.asks, level)
-    }
+    if level.count == 0 { levels.unlink(&ladder, level) }
   }
 
-  fileprivate mutating func restore(_ slot: Int32, left: Int64, _ state: inout SymbolState) {
+  fileprivate mutating func restore(_ slot: Int32, left: Int64, _ ladder: inout Ladder) {
     let record = orders[slot]
     let level = record.level
     if record.older >= 0 { orders[record.older].newer = slot } else { levels[level].head = slot }
@@ -97,11 +109,6 @@ extension Book {
     levels[level].quantity += record.remaining
     levels[level].hidden += left - record.remaining
     levels[level].count += 1
-    guard levels[level].count == 1 else { return }
-    if record.side == .buy {
-      levels.relink(&state.bids, level)
-    } else {
-      levels.relink(&state.asks, level)
-    }
+    if levels[level].count == 1 { levels.relink(&ladder, level) }
   }
 }

@@ -3,32 +3,23 @@
 // Invariants: each item has the effect, events and reply of the single command, except that the
 // orders share the limits on matches and listed fills, and a mass quote keeps the open orders that it repeats.
 // A batch that is rejected as a whole changes nothing.
-// No item waits. If an earlier one has left stops for the next entry, an item that would trade is rejected.
-// Not here: the rules for an item (Exchange+Cancels, Exchange+Orders).
+// No order waits by itself. If an earlier one has left stops for the next entry, an item that would trade is rejected.
+// Not here: the rules for an item (Exchange+Cancels, Exchange+Orders), batches that wait (Exchange+EarlyCancels).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// Runs a batch and appends its reply.
+  /// Runs a batch, or only its cancels, and appends the reply.
   mutating func run(
-    _ batch: BatchOrders, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch,
-    _ reply: inout PackedBytes
+    _ batch: BatchOrders, placesOrders: Bool = true, _ key: KeyID, _ stamp: Int64,
+    _ events: inout EventBatch, _ reply: inout PackedBytes
   ) throws(Rejection) {
     let account = try check(batch, key, stamp)
     prefetch(batch)
-    ReplyCodec.pack(headOf: batch, into: &reply)
-    var spared: [OrderID] = []
+    ReplyCodec.pack(headOf: batch, listsOrders: placesOrders, into: &reply)
+    let spared = spared(by: batch, account, stamp)
     if let id = batch.cancelAll {
-      if isAt(Behaviour.repeatedCancels), !shared.accounts.isLocked(account),
-        !lacksTradeLevel(account, stamp)
-      {
-        for order in batch.orders {
-          if let open = repeated(by: order, account), !spared.contains(open.id) {
-            spared.append(open.id)
-          }
-        }
-      }
       let all = CancelAllOrders(
         account: batch.account, symbol: batch.symbol, cancelClientOrderID: id)
       do {
@@ -39,13 +30,71 @@ extension Exchange {
       }
     }
     for cancel in batch.cancels {
-      activationsRun = 0
-      do {
-        try dispatch(cancel, key, stamp, &events, &reply)
-      } catch {
-        reject(itemOf: batch, error, stamp, &events, &reply)
+      self.cancel(item: cancel, of: batch, key, stamp, &events, &reply)
+    }
+    if placesOrders {
+      placeOrders(of: batch, sparing: spared, account, key, stamp, &events, &reply)
+    }
+  }
+
+  /// Runs the rest of a batch whose cancels gave `earlier`, and appends the whole reply.
+  mutating func finish(
+    _ batch: BatchOrders, after earlier: [Reply], unless refusal: Rejection?, _ key: KeyID,
+    _ stamp: Int64, _ events: inout EventBatch, _ reply: inout PackedBytes
+  ) {
+    ReplyCodec.pack(headOf: batch, listsOrders: true, into: &reply)
+    for (position, result) in earlier.enumerated() {
+      // The order may have been waiting itself.
+      if refusal == nil, batch.cancelAll == nil, result == .rejected(.orderUnknown) {
+        cancel(item: batch.cancels[position], of: batch, key, stamp, &events, &reply)
+      } else {
+        ReplyCodec.pack(result, at: stamp, into: &reply)
       }
     }
+    guard let account = shared.accounts.index(of: batch.account) else {
+      preconditionFailure("the account of a waiting batch is missing")
+    }
+    // The cancels have left these open, so the reply reports them even if it rejects the other orders.
+    let spared = batch.cancelAll == nil ? [] : repeated(by: batch, account)
+    placeOrders(of: batch, sparing: spared, unless: refusal, account, key, stamp, &events, &reply)
+  }
+
+  /// Returns the open orders that a mass quote keeps.
+  private func spared(by batch: BatchOrders, _ account: AccountIndex, _ stamp: Int64) -> [OrderID] {
+    guard batch.cancelAll != nil, isAt(Behaviour.repeatedCancels),
+      !shared.accounts.isLocked(account), !lacksTradeLevel(account, stamp)
+    else { return [] }
+    return repeated(by: batch, account)
+  }
+
+  private func repeated(by batch: BatchOrders, _ account: AccountIndex) -> [OrderID] {
+    var spared: [OrderID] = []
+    for order in batch.orders {
+      if let open = repeated(by: order, account), !spared.contains(open.id) {
+        spared.append(open.id)
+      }
+    }
+    return spared
+  }
+
+  private mutating func cancel(
+    item cancel: CancelOrder, of batch: BatchOrders, _ key: KeyID, _ stamp: Int64,
+    _ events: inout EventBatch, _ reply: inout PackedBytes
+  ) {
+    activationsRun = 0
+    do {
+      try dispatch(cancel, key, stamp, &events, &reply)
+    } catch {
+      reject(itemOf: batch, error, stamp, &events, &reply)
+    }
+  }
+
+  private mutating func placeOrders(
+    of batch: BatchOrders, sparing spared: [OrderID], unless refusal: Rejection? = nil,
+    _ account: AccountIndex, _ key: KeyID,
+    _ stamp: Int64, _ events: inout EventBatch, _ reply: inout PackedBytes
+  ) {
+    var spared = spared
     var listable = (fills: Self.fillsPerReplyMax, preventions: Self.fillsPerReplyMax)
     for order in batch.orders {
       // An earlier item may have closed the order, whose id is then rejected as a duplicate.
@@ -56,6 +105,10 @@ extension Exchange {
         let counts = shared.accounts.states[account].windows.counts(at: stamp)
         ReplyCodec.pack(
           .placed(Placed(order: open, fills: [], counts: counts)), at: stamp, into: &reply)
+        continue
+      }
+      if let refusal {
+        ReplyCodec.pack(rejected: refusal, into: &reply)
         continue
       }
       activationsRun = 0
@@ -112,7 +165,7 @@ extension Exchange {
     _ stamp: Int64, _ events: inout EventBatch, _ reply: inout PackedBytes
   ) throws(Rejection) {
     let account = try unlockedTrader(key, for: order.account, at: stamp)
-    finishActivations(order.symbol, stamp, &events)
+    beginOrder(on: order.symbol, stamp, &events)
     if !triggers.backlog.isEmpty, overtakesStops(order) { throw .stopsUnfinished }
     var view = OrderView.blank
     let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)

@@ -35,21 +35,21 @@ extension Exchange {
     return level < 0 ? nil : book.levels[level].price
   }
 
-  /// Checks that the account can fund a stop-loss or take-profit order. If the last price meets its stop price, a new
-  /// order is rejected, and a pending leg triggers.
+  /// Checks that the account can fund a stop-loss or take-profit order. It is rejected if its stop price had been
+  /// reached when it arrived. Otherwise, or as a pending leg, it triggers if that price is reached now.
   func plan(stop order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
-    let stop = order.conditional.stopPrice
-    let last = symbols.states[symbol].counters.lastPrice
-    let isMet =
-      stop > 0 && last > 0 && (order.type.triggersAbove(order.side) ? last >= stop : last <= stop)
-    guard !isMet || admission.isAccepted && isAt(Behaviour.protectedStops) else {
+    let (stop, isAbove) = (order.conditional.stopPrice, order.type.triggersAbove(order.side))
+    let prices = pricesForNewStops(symbol)
+    if !admission.isAccepted || !isAt(Behaviour.protectedStops), stop > 0,
+      (deferred.arrivalPrices ?? prices).reach(stop, above: isAbove)
+    {
       throw .wouldTriggerImmediately
     }
-    if stop > 0, !isMet {
+    if stop > 0, !prices.reach(stop, above: isAbove) {
       admission.phase = .waiting
     } else if order.conditional.trailingDelta > 0 {
-      (admission.phase, admission.extreme) = (.following, last)
+      (admission.phase, admission.extreme) = (.following, prices.extreme(for: order.side))
     } else {
       admission.phase = .fired
     }
@@ -69,7 +69,7 @@ extension Exchange {
   /// price, raised by the trailing delta. Returns `nil` if that overflows.
   func holdPrice(_ order: PlaceOrder, _ symbol: SymbolIndex) -> Int64? {
     if order.type.working != .market, order.price > 0 { return order.price }
-    let (stop, last) = (order.conditional.stopPrice, symbols.states[symbol].counters.lastPrice)
+    let (stop, last) = (order.conditional.stopPrice, pricesForNewStops(symbol).high)
     let factor = 10_000 + Int64(order.conditional.trailingDelta)
     return Amounts.scaled(stop > 0 ? stop : last, times: factor, over: 10_000, up: true)
   }

@@ -73,9 +73,10 @@ extension Exchange {
   {
     let tier = symbols.states[symbol].usesTiers ? feeTier(of: first.account, at: stamp) : nil
     let rates = frozenRates(first.account, first.side, symbol, tier)
-    let fee =
-      Amounts.scaled(first.quantity, times: max(rates.maker, rates.taker), over: Amounts.rateUnit)
-      ?? 0
+    var fraction: UInt32 = 0
+    let fee = commissionRule.fee(
+      on: first.quantity, rate: max(0, rates.maker, rates.taker),
+      isDivisible: isBaseDivisible(symbol, limit: first.price, 0), &fraction)
     guard first.quantity - fee >= symbols.states[symbol].filters.stepSize else {
       throw .filterLotSize
     }

@@ -33,14 +33,14 @@ extension Exchange {
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     var admission = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
-    limitRange(order.side, &admission, stamp)
+    limitRange(order, &admission, stamp)
     admission.mode = try symbols.states[symbol].selfTrade.mode(of: order)
     try checkCounts(account, symbol, rests: admission.rests, stamp)
     if !order.conditional.isPlain {
       try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))
     }
     admission.fingerprint = fingerprint
-    if !keepsID { try checkID(order, fingerprint, account, symbol, stamp) }
+    try checkID(order, fingerprint, account, symbol, stamp, keepsID: keepsID)
     if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
     try checkConsistency(admission, order.side)
     try plan(order, &admission, stamp)
@@ -60,7 +60,7 @@ extension Exchange {
       admission = try terms(of: order, account, symbol, stamp)
       try checkRules(order, account, symbol, stamp, excluding: slot)
     }
-    limitRange(order.side, &admission, stamp)
+    limitRange(order, &admission, stamp)
     admission.mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
     try slot < 0 ? checkConsistency(admission, order.side) : checkActivation(admission, order.side)
     try plan(order, &admission, stamp)
@@ -115,15 +115,15 @@ extension Exchange {
     if symbols.states[admission.symbol].hasRules { try applyBand(order, &admission, stamp) }
   }
 
-  /// Rejects a client order id that is in use.
+  /// Rejects a client order id that is in use. An order that keeps the id of a cancelled one may reuse a closed id.
   func checkID(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ symbol: SymbolIndex,
-    _ stamp: Int64
+    _ stamp: Int64, keepsID: Bool = false
   ) throws(Rejection) {
     let open = book.orders.find(
       account, symbol, order.clientOrderID, fingerprint: fingerprint)
     if (open != nil && !injector.has(.openIDTaken))
-      || clientIDs.isRetained(fingerprint, account: account, at: stamp)
+      || !keepsID && clientIDs.isRetained(fingerprint, account: account, at: stamp)
     {
       throw .duplicateClientOrderID
     }
@@ -175,7 +175,7 @@ extension Exchange {
       return (shared.accounts.states[admission.account].windows.latest, false)
     }
     var left = admission.quantity
-    work.isCutOff = false
+    (work.isCutOff, book.takerFractions) = (false, RoundingFractions())
     if !admission.killed { left = match(&view, admission, stamp, &events) }
     let isPlain = view.isPlain
     if remainderRests(view, admission, left: left) {
@@ -183,6 +183,7 @@ extension Exchange {
         rest(&view, isPlain, admission, left: left)
       } else {
         let slot = add(view, nil, admission.symbol, admission.fingerprint)
+        book.orders[detail: slot].fractions = book.takerFractions
         addToBook(slot, admission, left: left)
       }
       if injector.has(.improvementKept), view.side == .buy, view.executed > 0,
@@ -219,6 +220,7 @@ extension Exchange {
         view.id, view.side, price: view.price, remaining: left, account: admission.account,
         symbol: symbol), &view, isPlain: isPlain, priority: nextQueuePriority(symbol),
       fingerprint: admission.fingerprint)
+    book.orders[detail: slot].fractions = book.takerFractions
     book.orders.markDirty(slot)
     addToOpenOrders(slot, admission.account, symbol)
     let amount =

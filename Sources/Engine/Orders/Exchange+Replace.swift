@@ -10,8 +10,10 @@
 import Schema
 
 extension Exchange {
+  /// Runs a cancel-replace. Without `placesOrder`, it stops after the cancel, which must succeed.
   mutating func replace(
-    _ replace: CancelReplace, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
+    _ replace: CancelReplace, placesOrder: Bool = true, _ account: AccountIndex, _ stamp: Int64,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let order = replace.order
     guard order.account == replace.cancel.account, order.symbol == replace.cancel.symbol else {
@@ -19,13 +21,15 @@ extension Exchange {
     }
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     let status = symbols.states[symbol].status
-    guard status == .trading || order.type.waitsForPrice else { throw status.orderRejection }
+    guard status == .trading || order.type.waitsForPrice || isAt(Behaviour.priceLimits) else {
+      throw status.orderRejection
+    }
     try order.check(status: status, behaviour: settings.behaviour)
     try shared.checkFeature(.cancelReplace)
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     if replace.mode == .allOrNothing {
       let slot = try checkAllOrNothing(replace, account, symbol, stamp)
-      return cancelAndPlace(replace, slot, overLimit: nil, account, stamp, &events)
+      return cancelAndPlace(replace, slot, result: nil, account, stamp, &events)
     }
     var overLimit: Rejection?
     do throws(Rejection) {
@@ -44,10 +48,40 @@ extension Exchange {
       report(stamp, &events)
       return .replaced(replaced)
     }
-    if isAt(Behaviour.atomicReplace), overLimit == nil, !keepsID(replace, slot) {
+    if isAt(Behaviour.atomicReplace), overLimit == nil,
+      !keepsID(replace, of: book.orders[view: slot])
+    {
       try checkID(order, replacing: slot, account, symbol, stamp)
     }
-    return cancelAndPlace(replace, slot, overLimit: overLimit, account, stamp, &events)
+    let result: ReplaceOrder? = overLimit.map { .failed($0) } ?? (placesOrder ? nil : .notAttempted)
+    return cancelAndPlace(replace, slot, result: result, account, stamp, &events)
+  }
+
+  /// Places the new order after a cancel that gave `earlier`, or rejects it with `refusal`.
+  mutating func finish(
+    _ replace: CancelReplace, after earlier: Replaced, unless refusal: Rejection?, _ key: KeyID,
+    _ stamp: Int64, _ events: inout EventBatch
+  ) -> Replaced {
+    guard earlier.order == .notAttempted, let symbol = symbols.index(of: replace.order.symbol)
+    else { return earlier }
+    let cancelled: [Cancelled] =
+      switch earlier.cancel {
+      case .cancelled(let one): [one]
+      case .cancelledList(let list): list.orders
+      case .failed: []
+      }
+    let placed: ReplaceOrder
+    do throws(Rejection) {
+      if let refusal { throw refusal }
+      let account = try unlockedTrader(key, for: replace.order.account, at: stamp)
+      let keepsID = cancelled.contains { self.keepsID(replace, of: $0.order) }
+      beginOrder(on: replace.order.symbol, stamp, &events)
+      placed = attempt(replace.order, keepsID: keepsID, account, stamp, &events)
+    } catch {
+      placed = .failed(error)
+    }
+    conclude(replace.order, placed, symbol, stamp, &events)
+    return Replaced(cancel: earlier.cancel, order: placed)
   }
 
   /// Returns the slot of the old order if both the cancel and the new order will succeed. Leaves the state unchanged.
@@ -79,11 +113,11 @@ extension Exchange {
     }
   }
 
-  /// Returns whether the new order takes over the client order id of the old one in `slot`. Order ids are never
+  /// Returns whether the new order takes over the client order id of the old one. Order ids are never
   /// reused, so a second copy of such a request fails at its cancel, and places nothing.
-  private func keepsID(_ replace: CancelReplace, _ slot: Int32) -> Bool {
-    isAt(Behaviour.keptClientIDs) && replace.mode == .stopOnFailure && replace.cancel.orderID != nil
-      && book.orders[view: slot].clientOrderID == replace.order.clientOrderID
+  private func keepsID(_ replace: CancelReplace, of old: OrderView) -> Bool {
+    isAt(Behaviour.keptClientIDs) && replace.mode == .stopOnFailure
+      && replace.cancel.orderID == old.id && old.clientOrderID == replace.order.clientOrderID
   }
 
   /// Rejects a client order id that is in use, unless the cancel frees it.
@@ -102,12 +136,13 @@ extension Exchange {
       order, ShortText.fingerprint(order.account, order.symbol, id), account, symbol, stamp)
   }
 
+  /// Cancels the old order, and attempts the new one unless its `result` is given.
   private mutating func cancelAndPlace(
-    _ replace: CancelReplace, _ slot: Int32, overLimit: Rejection?, _ account: AccountIndex,
+    _ replace: CancelReplace, _ slot: Int32, result: ReplaceOrder?, _ account: AccountIndex,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Reply {
     let symbol = book.orders[slot].symbol
-    let keepsID = keepsID(replace, slot)
+    let keepsID = keepsID(replace, of: book.orders[view: slot])
     let cancelled: ReplaceCancel
     let cancelID = replace.cancel.cancelClientOrderID
     if let conditional = conditional(slot), conditional.list >= 0 {
@@ -115,15 +150,21 @@ extension Exchange {
     } else {
       cancelled = .cancelled(end(slot, cancelID, stamp, &events))
     }
-    let placed =
-      overLimit.map { .failed($0) }
-      ?? attempt(replace.order, keepsID: keepsID, account, stamp, &events)
+    let placed = result ?? attempt(replace.order, keepsID: keepsID, account, stamp, &events)
+    conclude(replace.order, placed, symbol, stamp, &events)
+    return .replaced(Replaced(cancel: cancelled, order: placed))
+  }
+
+  /// Reports a new order that has failed after the cancel, and all changes.
+  private mutating func conclude(
+    _ order: PlaceOrder, _ placed: ReplaceOrder, _ symbol: SymbolIndex, _ stamp: Int64,
+    _ events: inout EventBatch
+  ) {
     if case .failed(let reason) = placed, isAt(Behaviour.atomicReplace) {
-      events.append(.orderRejected(rejectedView(replace.order, symbol, stamp), reason: reason))
+      events.append(.orderRejected(rejectedView(order, symbol, stamp), reason: reason))
     }
     runActivations(symbol, stamp, &events)
     report(stamp, &events)
-    return .replaced(Replaced(cancel: cancelled, order: placed))
   }
 
   /// Returns the view that reports a rejected order. Such an order is not assigned an order id.

@@ -1,8 +1,8 @@
 // Exchange+TriggeredStops: executes a triggered stop order, from `Behaviour.protectedStops` on.
 //
-// Invariants: no check rejects the stop. It trades as far as the book, its limit and its owner's funds allow. On a
-// protected market, a stop-market order has a limit of twice the band from its trigger price, and a remainder that
-// may rest stays open, in the book or in a call.
+// Invariants: no check rejects the stop. It trades as far as the book, its limit and its owner's funds allow. A
+// stop-market order gets the slippage limit, and its remainder never enters the book. There it would lock out post-only
+// orders, and pull the price to the next stops.
 // Not here: triggering (SymbolTriggers), the queue of activations (Exchange+Activations).
 
 import Schema
@@ -49,7 +49,7 @@ extension Exchange {
     var admission = OrderAdmission(
       order, book.orders[slot].account, book.orders[slot].symbol, needed: 0)
     (admission.slot, admission.mode) = (slot, book.orders[view: slot].selfTradePrevention)
-    limitRange(order.side, &admission, stamp)
+    if !isAt(Behaviour.priceLimits) { limitRange(order, &admission, stamp) }
     return admission
   }
 
@@ -63,17 +63,18 @@ extension Exchange {
       if let pegged = pegPrice(view.side, view.extras.terms, symbol) { return pegged }
     }
     if view.price > 0 { return view.price }
+    let (trigger, tick) = (FinePrice(triggerPrice(slot)), filters.tickSize)
     // A pegged stop whose price level is missing takes its trigger price.
-    var reach: Int64 = 0
+    var worst = trigger.roundedDown
     if view.type.working == .market {
-      guard symbols.states[symbol].isProtected, !injector.has(.stopUnbounded) else { return 0 }
-      reach = 2 * Int64(filters.rules.volatilityBand)
+      guard protectsStops(symbol), !injector.has(.stopUnbounded) else { return 0 }
+      worst =
+        isAt(Behaviour.priceLimits)
+        ? trigger.worsened(for: view.side, by: filters.rules.slippageLimit, tick: tick)
+        : trigger.worsened(for: view.side, by: 2 * filters.rules.volatilityBand, tick: 0)
     }
-    let (trigger, tick) = (triggerPrice(slot), filters.tickSize)
-    let distance = Amounts.scaled(trigger, times: reach, over: PriceBand.unit) ?? .max
-    if view.side == .sell { return Amounts.rounded(max(1, trigger - distance), upTo: tick) }
-    let highest = trigger + min(distance, .max - trigger)
-    return max(tick, highest - highest % tick)
+    return view.side == .sell
+      ? Amounts.rounded(max(1, worst), upTo: tick) : max(tick, worst - worst % tick)
   }
 
   // MARK: Funds
@@ -107,7 +108,10 @@ extension Exchange {
       }
       let wanted = traded
       traded = min(wanted, affordable(at: visit.price, budget, admission.symbol))
-      budget -= Amounts.scaled(visit.price, times: traded, over: state.baseUnit) ?? budget
+      budget -=
+        Amounts.scaled(
+          visit.price, times: traded, over: state.baseUnit, up: isAt(Behaviour.takerRounding))
+        ?? budget
       left -= traded
       if traded < wanted {
         (admission.quantity, admission.unfunded) = (admission.quantity - left, left)
@@ -117,23 +121,35 @@ extension Exchange {
     }
     // The last fill may round up.
     admission.needed = free - budget + 1
+    admission.isCosted = true
   }
 
   // MARK: Remainders
 
-  /// Adds the remainder to the book, or to a call if it could otherwise trade beyond the band.
+  /// Returns whether an order's remainder waits outside the book in continuous trading.
+  func staysOutsideBook(_ slot: Int32) -> Bool {
+    isAt(Behaviour.priceLimits) && book.orders[view: slot].type.working == .market
+      && !injector.has(.stopRests)
+  }
+
+  /// Parks the remainder of a stop-market order, whose funds are locked or about to be.
+  mutating func leaveUnfilled(_ slot: Int32) {
+    book.orders[slot].price = book.orders[view: slot].price
+    withConditional(slot) { $0.phase = .unfilled }
+    park(slot)
+  }
+
+  /// Keeps the remainder open: outside the book, in the book or in a call.
   private mutating func keepOpen(
     _ slot: Int32, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch
   ) {
-    let (symbol, side) = (admission.symbol, book.orders[slot].side)
     guard reduceToFunds(slot, admission, stamp, &events) else { return }
-    let isInCall = symbols.states[symbol].status == .auction
-    let isBeyond =
-      side == .sell ? admission.price < admission.range.low : admission.price > admission.range.high
-    guard
-      isInCall
-        || symbols.states[symbol].isProtected && (isBeyond || isStoppedByRange(side, admission))
-    else { return addToBook(slot, admission, left: left(slot)) }
+    let isInCall = symbols.states[admission.symbol].status == .auction
+    guard isInCall || startsHalt(stop: book.orders[slot].side, admission) else {
+      guard staysOutsideBook(slot) else { return addToBook(slot, admission, left: left(slot)) }
+      leaveUnfilled(slot)
+      return lock(slot)
+    }
     var (view, left) = (book.orders[view: slot], left(slot))
     preventSelfTrades(inCall: &view, admission, &left, stamp, &events)
     book.orders[view: slot] = view

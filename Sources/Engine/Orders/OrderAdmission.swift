@@ -29,6 +29,8 @@ struct OrderAdmission {
   /// cost of a MARKET BUY by quantity), and the slot of the order's price level.
   var needed: Int64 = -1
   var level: Int32 = -1
+  /// Whether the funds were checked fill by fill, although the order has a limit price.
+  var isCosted = false
   /// The self-trade prevention mode.
   var mode = SelfTradePrevention.none
   /// Whether this is an unfillable FOK order, which expires without trading.

@@ -63,6 +63,7 @@ struct OrderDetail {
   var priority: UInt64
   /// The fingerprint of the client order id (see ClientIDs).
   var fingerprint: UInt64
+  var fractions = RoundingFractions()
 
   /// The rate of the order's maker rebate. It is zero or negative if the order has none.
   @inline(__always)
@@ -102,9 +103,9 @@ struct OrderDetail {
   /// Updates the common fields from a view of the same order.
   @inline(__always)
   mutating func take(_ view: OrderView) {
-    let rareFields = rareFields
+    let (rareFields, fractions) = (rareFields, fractions)
     self = OrderDetail(view, priority: priority, fingerprint: fingerprint, hash: hash)
-    self.rareFields = rareFields
+    (self.rareFields, self.fractions) = (rareFields, fractions)
   }
 
   /// Applies a fill to an order without rare fields.

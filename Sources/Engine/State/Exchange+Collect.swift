@@ -25,11 +25,11 @@ extension Exchange {
   // Adds a frequently changing row to the batch and returns its hash.
   @inline(__always)
   private mutating func put(
-    _ batch: inout RowBatch, replacing old: UInt128, key: (inout Packer) -> Void,
-    value: (inout Packer) -> Void
+    _ batch: inout RowBatch, replacing old: UInt128, extraBytes: Int = 0,
+    key: (inout Packer) -> Void, value: (inout Packer) -> Void
   ) -> UInt128 {
     let hash = batch.put(
-      atMost: RowKeys.bytesMax + RowValues.hotBytesMax, key: key, value: value)
+      atMost: RowKeys.bytesMax + RowValues.hotBytesMax + extraBytes, key: key, value: value)
     shared.writer.stateHash = shared.writer.stateHash &- old &+ hash
     return hash
   }
@@ -78,7 +78,8 @@ extension Exchange {
           var view = book.orders.view(slot)
           RowValues.openOrder(
             &view, isPlain: book.orders.isPlain(slot, view),
-            priority: book.orders[detail: slot].priority, conditional: state, into: &$0)
+            priority: book.orders[detail: slot].priority, conditional: state,
+            fractions: book.orders[detail: slot].fractions, into: &$0)
         })
       shared.writer.stateHash = shared.writer.stateHash &- book.orders[detail: slot].hash &+ hash
       book.orders.clean(slot, hash: hash)
@@ -118,11 +119,11 @@ extension Exchange {
       if injector.has(.counterStale) { continue }
       let index = symbols.dirtyCounters[i]
       let id = symbols.states[index].id.value
-      let counters = symbols.states[index].counters
+      let (counters, mark) = (symbols.states[index].counters, symbols.marks[Int(index)])
       let hash = put(
-        &batch, replacing: symbols.states[index].countersTag.hash,
+        &batch, replacing: symbols.states[index].countersTag.hash, extraBytes: Mark.bytesMax,
         key: { $0.key(RowKind.symbolCounters, id) },
-        value: { RowValues.counters(counters, into: &$0) })
+        value: { RowValues.counters(counters, mark, into: &$0) })
       symbols.cleanCounters(index, hash: hash)
     }
     for i in 0..<symbols.dirtyBuckets.count {

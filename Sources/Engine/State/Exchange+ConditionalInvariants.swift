@@ -22,9 +22,9 @@ extension Exchange {
         watching[symbol] += 1
         let price = view.extras.terms.stopPrice
         if parked[slot] != .waiting { broken.append("\(name): is missing from the stop prices") }
-        let last = symbols.states[SymbolIndex(Int32(symbol))].counters.lastPrice
-        let isMet = view.type.triggersAbove(view.side) ? last >= price : last <= price
-        if last > 0, isMet, triggers[book.orders[slot].symbol].prices.first == nil {
+        let isMet = stopPrices(book.orders[slot].symbol).reach(
+          price, above: view.type.triggersAbove(view.side))
+        if isMet, triggers[book.orders[slot].symbol].prices.first == nil {
           broken.append("\(name): reached its stop price but did not trigger")
         }
       case .following:
@@ -32,9 +32,9 @@ extension Exchange {
         if parked[slot] != .following {
           broken.append("\(name): is missing from the trailing list")
         }
-      case .fired:
+      case .fired, .unfilled:
         watching[symbol] += 1
-        if parked[slot] != .fired {
+        if parked[slot] != state.phase {
           broken.append("\(name): triggered but is not queued for activation")
         }
       case .pending:
@@ -70,6 +70,7 @@ extension Exchange {
       var heaps: [(Heaps.Heap, OrderPhase)] = [
         (own.above, .waiting), (own.below, .waiting), (own.triggered, .fired),
         (own.activations, .fired), (own.continuousActivations, .fired),
+        (own.unfilled(.buy), .unfilled), (own.unfilled(.sell), .unfilled),
       ]
       for side in Side.allCases {
         heaps += triggers.heaps.values(own[trailing: side].byExtreme).map {

@@ -95,6 +95,16 @@ extension Exchange {
     {
       broken.append("\(name): crossed book")
     }
+    let mark = symbols.marks[Int(symbol)]
+    if !mark.isEmpty, state.status == .trading,
+      state.bids.best >= 0 && book.levels[state.bids.best].price > mark.marketPrice
+        || state.asks.best >= 0 && book.levels[state.asks.best].price < mark.marketPrice
+    {
+      broken.append("\(name): the market price lies outside the best quotes")
+    }
+    if mark.isLagging != symbols.lagging.contains(symbol) {
+      broken.append("\(name): the list of lagging marks is wrong")
+    }
     let call = symbols.calls[Int(symbol)]
     var called = 0
     for side in Side.allCases {

@@ -142,9 +142,11 @@ extension Exchange {
     try each(rows, RowKind.symbolCounters) { exchange, key, value, hash throws(WireError) in
       let id = SymbolID(try RowKeys.id32(key, RowKind.symbolCounters))
       guard let index = exchange.symbols.index(of: id) else { throw .invalid("counters row") }
-      let counters = try RowValues.counters(value)
-      guard counters.isValid else { throw .invalid("counters row") }
-      exchange.symbols.load(index, counters, hash: hash)
+      let (counters, mark) = try RowValues.counters(value)
+      guard counters.isValid, mark.isEmpty || counters.lastPrice > 0 else {
+        throw .invalid("counters row")
+      }
+      exchange.symbols.load(index, counters, mark, hash: hash)
     }
     try each(rows, RowKind.averagePrice) { exchange, key, value, hash throws(WireError) in
       var reader = ByteReader(key)

@@ -29,7 +29,7 @@ extension Exchange {
         guard !overflow, sum <= Amounts.amountMax else {
           throw WireError.invalid("open order rows: a price level is too large")
         }
-      case .waiting, .following, .fired: park(slot)
+      case .waiting, .following, .fired, .unfilled: park(slot)
       case .pending: break
       }
     }
@@ -46,7 +46,7 @@ extension Exchange {
       view.quantity >= view.executed, view.quantity - view.executed >= view.extras.prevented,
       view.quantity <= Amounts.amountMax, view.extras.discount.isValid,
       view.makerRate.magnitude <= Amounts.rateMax, view.makerRate >= 0 || isAt(Behaviour.feeTiers),
-      (0...Amounts.rateMax).contains(view.takerRate)
+      (0...Amounts.rateMax).contains(view.takerRate), stored.fractions.isValid
     else { throw .invalid("open order row") }
     let left = view.quantity - view.executed - view.extras.prevented
     try check(stored, left, symbol)
@@ -57,6 +57,7 @@ extension Exchange {
       view, priority: stored.priority,
       fingerprint: ShortText.fingerprint(view.account, view.symbol, view.clientOrderID),
       hash: hash)
+    book.orders[detail: slot].fractions = stored.fractions
     if let conditional = stored.conditional {
       book.orders[slot].conditional = book.conditionals.allocate(conditional)
     }
@@ -74,7 +75,8 @@ extension Exchange {
     let view = stored.view
     let conditional = stored.conditional ?? ConditionalState()
     let tick = symbols.states[symbol].filters.tickSize
-    let price = conditional.phase.isWorking ? view.price : conditional.holdPrice
+    let hasLimit = conditional.phase.isWorking || conditional.phase == .unfilled
+    let price = hasLimit ? view.price : conditional.holdPrice
     let terms = view.extras.terms
     guard price >= 0, conditional.hidden >= 0, conditional.extreme >= 0, terms.stopPrice >= 0,
       terms.icebergQuantity >= 0, conditional.leg < 3,
@@ -100,6 +102,10 @@ extension Exchange {
       mayServe =
         terms.trailingDelta > 0 && view.type.waitsForPrice && left > 0 && conditional.hidden == 0
     case .fired: mayServe = view.type.waitsForPrice && left > 0 && conditional.hidden == 0
+    case .unfilled:
+      mayServe =
+        price > 0 && price % tick == 0 && view.type.waitsForPrice && view.workingAt >= 0 && left > 0
+        && conditional.hidden == 0
     case .pending: mayServe = view.status == .pendingNew && conditional.hidden == 0
     }
     guard mayServe else { throw .invalid("open order row") }

@@ -14,6 +14,7 @@ struct StoredOrder {
   var priority: UInt64
   /// `nil` for an unconditional order. The link to the order's list is not stored.
   var conditional: ConditionalState?
+  var fractions: RoundingFractions
 }
 
 /// A symbol's increasing counters and its last price.
@@ -48,7 +49,11 @@ struct PriceBucket {
   var base: UInt128 = 0
   /// The highest trade price, or 0 if the minute has a trade from below `Behaviour.fairRounding`.
   var high: Int64 = 0
+  /// The lowest trade price, or 0 if the minute has a trade from below `Behaviour.takerRounding`.
+  var low: Int64 = 0
   var hash = RowTag()
+
+  mutating func clear() { (quote, base, high, low) = (0, 0, 0, 0) }
 }
 
 /// A closed order's client order id, retained to prevent reuse.
@@ -78,7 +83,7 @@ struct RowTag {
 enum RowValues {
   static let version: UInt8 = 1
   /// The maximum size in bytes of the value of a frequently changing row.
-  static let hotBytesMax = 9 + 34 + OrderViewCodec.bytesMax
+  static let hotBytesMax = 9 + 34 + 12 + OrderViewCodec.bytesMax
 
   @inline(__always)
   static func balance(free: Int64, locked: Int64, into packer: inout Packer) {
@@ -87,13 +92,15 @@ enum RowValues {
     packer.i64(locked)
   }
 
-  /// Encodes an open order as a row value. Row version 2 includes the conditional state.
+  /// Encodes an open order as a row value. Row version 2 includes the conditional state. Versions 3 and 4 are
+  /// versions 1 and 2 with the rounding fractions.
   @inline(__always)
   static func openOrder(
     _ view: inout OrderView, isPlain: Bool, priority: UInt64, conditional: ConditionalState?,
-    into packer: inout Packer
+    fractions: RoundingFractions, into packer: inout Packer
   ) {
-    packer.u8(conditional == nil ? 1 : 2)
+    let hasFractions = fractions != RoundingFractions()
+    packer.u8((conditional == nil ? 1 : 2) + (hasFractions ? 2 : 0))
     packer.u64(priority)
     if let conditional {
       packer.u8(conditional.phase.rawValue)
@@ -103,25 +110,38 @@ enum RowValues {
       packer.u64(conditional.activation)
       packer.u8(conditional.leg)
     }
+    if hasFractions {
+      packer.u32(fractions.received)
+      packer.u32(fractions.discounted)
+      packer.u32(fractions.lost)
+    }
     OrderViewCodec.pack(&view, isPlain: isPlain, at: 0, into: &packer)
   }
 
   static func openOrder(key: [UInt8], value: [UInt8]) throws(WireError) -> StoredOrder {
     var priority: UInt64 = 0
     var conditional: ConditionalState?
+    var fractions = RoundingFractions()
     let view = try EngineRows.openOrder(key: key, value: value) { version, v throws(WireError) in
       priority = try v.u64()
-      guard version == 2 else { return }
-      guard let phase = OrderPhase(rawValue: try v.u8()) else { throw .invalid("order phase") }
-      conditional = ConditionalState(
-        phase: phase, hidden: try v.i64(), holdPrice: try v.i64(), extreme: try v.i64(),
-        activation: try v.u64(), leg: try v.u8())
+      if version % 2 == 0 {
+        guard let phase = OrderPhase(rawValue: try v.u8()) else { throw .invalid("order phase") }
+        conditional = ConditionalState(
+          phase: phase, hidden: try v.i64(), holdPrice: try v.i64(), extreme: try v.i64(),
+          activation: try v.u64(), leg: try v.u8())
+      }
+      if version > 2 {
+        fractions = try RoundingFractions(received: v.u32(), discounted: v.u32(), lost: v.u32())
+      }
     }
-    return StoredOrder(view: view, priority: priority, conditional: conditional)
+    return StoredOrder(
+      view: view, priority: priority, conditional: conditional, fractions: fractions)
   }
 
-  static func counters(_ c: SymbolCounters, into packer: inout Packer) {
-    packer.u8(c.volumeLimit.low == 0 ? 2 : 3)
+  /// Encodes a symbol's counters. Row version 3 adds the volume limit, and 4 the mark.
+  static func counters(_ c: SymbolCounters, _ mark: Mark, into packer: inout Packer) {
+    let hasMark = !mark.isEmpty || mark.pricesWithoutTrade > 0
+    packer.u8(hasMark ? 4 : c.volumeLimit.low == 0 ? 2 : 3)
     packer.i64(c.nextOrder)
     packer.i64(c.nextTrade)
     packer.i64(c.depthUpdate)
@@ -129,17 +149,18 @@ enum RowValues {
     packer.i64(c.lastPrice)
     packer.i64(c.nextPrevented)
     packer.i64(c.nextExecution)
-    guard c.volumeLimit.low != 0 else { return }
+    guard c.volumeLimit.low != 0 || hasMark else { return }
     packer.i64(c.volumeLimit.low)
     packer.i64(c.volumeLimit.high)
     packer.u32(c.volumeLimit.epoch)
     packer.u32(c.volumeLimit.day)
     packer.i64(c.volumeLimit.allowance)
+    if hasMark { mark.pack(into: &packer) }
   }
 
-  static func counters(_ value: [UInt8]) throws(WireError) -> SymbolCounters {
+  static func counters(_ value: [UInt8]) throws(WireError) -> (SymbolCounters, Mark) {
     var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 3)
+    let version = try v.rowVersion(upTo: 4)
     var counters = SymbolCounters(
       nextOrder: try v.i64(), nextTrade: try v.i64(), depthUpdate: try v.i64(),
       nextPriority: try v.u64(), lastPrice: try v.i64())
@@ -152,25 +173,31 @@ enum RowValues {
         low: try v.i64(), high: try v.i64(), epoch: try v.u32(), day: try v.u32(),
         allowance: try v.i64())
     }
+    let mark = version > 3 ? try Mark(&v) : Mark()
     try v.finish()
-    return counters
+    return (counters, mark)
   }
 
   static func bucket(_ bucket: PriceBucket, into packer: inout Packer) {
-    packer.u8(bucket.high == 0 ? 1 : 2)
+    packer.u8(bucket.high == 0 ? 1 : bucket.low == 0 ? 2 : 3)
     packer.i64(bucket.minute)
     packer.u128(bucket.quote)
     packer.u128(bucket.base)
     if bucket.high != 0 { packer.i64(bucket.high) }
+    if bucket.low != 0 { packer.i64(bucket.low) }
   }
 
   static func bucket(_ value: [UInt8]) throws(WireError) -> PriceBucket {
     var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
+    let version = try v.rowVersion(upTo: 3)
     var bucket = PriceBucket(minute: try v.i64(), quote: try v.u128(), base: try v.u128())
     if version > 1 {
       bucket.high = try v.i64()
       guard bucket.high > 0 else { throw .invalid("average price row") }
+    }
+    if version > 2 {
+      bucket.low = try v.i64()
+      guard (1...bucket.high).contains(bucket.low) else { throw .invalid("average price row") }
     }
     try v.finish()
     return bucket

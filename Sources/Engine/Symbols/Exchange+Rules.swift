@@ -1,14 +1,25 @@
 // Exchange+Rules: checks new orders against price bands and against asset, position and
 // exchange-wide limits.
 //
-// All checks are read-only. Price bands surround a protected market's anchor, and otherwise the reference
-// price: the average over `averagePriceMinutes`, or the last price. Without that price, the bands do not apply.
+// All checks are read-only.
 // Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (Schema's SymbolFilters+Checks), order rate limits
-// (AccountTable), volatility halts (Exchange+Halts).
+// (AccountTable), the slippage limit (Exchange+Marks).
 
 import Schema
 
 extension Exchange {
+  /// Returns the price that PERCENT_PRICE and the execution range surround, or `nil` if they do not apply. Around an
+  /// old price, they would reject every order that could follow a real move.
+  private func bandCentre(_ symbol: SymbolIndex, _ stamp: Int64) -> Int64? {
+    let needsTrade =
+      isAt(Behaviour.priceLimits) && symbols.states[symbol].filters.averagePriceMinutes > 0
+    let price =
+      needsTrade
+      ? symbols.averagePrice(symbol, at: stamp)
+      : symbols[anchor: symbol]?.price ?? symbols.referencePrice(symbol, at: stamp)
+    return price == 0 ? nil : price
+  }
+
   /// Checks PERCENT_PRICE and PERCENT_PRICE_BY_SIDE.
   func checkPercentPrice(
     _ price: Int64, _ side: Side, _ symbol: SymbolIndex, _ stamp: Int64
@@ -16,37 +27,30 @@ extension Exchange {
     let rules = symbols.states[symbol].filters.rules
     let own = side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
     if rules.percentPrice.isOpen, own.isOpen { return }
-    let anchor = symbols[anchor: symbol]
-    guard let reference = anchor?.price ?? symbols.referencePrice(symbol, at: stamp), reference > 0
-    else { return }
-    if let anchor {
-      // The filter must not reject the orders that would move the anchor to the real price.
-      let collars = max(anchor.staleMinutes, isInVolatilityCall(symbol) ? anchor.extensions + 2 : 0)
-      if collars > 0,
-        Collar.range(collars - 1, band: rules.volatilityBand, around: reference).contains(price)
-      {
-        return
-      }
-    }
+    guard let reference = bandCentre(symbol, stamp), !isWithinCollar(price, symbol) else { return }
     guard rules.percentPrice.range(around: reference).contains(price) else {
       throw .filterPercentPrice
     }
     guard own.range(around: reference).contains(price) else { throw .filterPercentPriceBySide }
   }
 
-  /// Sets the prices at which a taker on `side` may trade: the volatility band of a protected market, or the
-  /// PRICE_RANGE execution rule, which is always wider. The range is fixed when matching starts.
+  /// Sets the prices at which a taker may trade: the execution range, and a market order's slippage limit. The range
+  /// is fixed when matching starts.
   @inline(__always)
-  func limitRange(_ side: Side, _ admission: inout OrderAdmission, _ stamp: Int64) {
-    if symbols.states[admission.symbol].hasRules { limitRange(byRules: side, &admission, stamp) }
+  func limitRange(_ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64) {
+    if symbols.states[admission.symbol].hasRules {
+      limitRange(byRules: order.side, &admission, stamp)
+    }
+    if order.type == .market, isAt(Behaviour.priceLimits), !injector.has(.marketUnbounded) {
+      limitSlippage(order.side, &admission)
+    }
   }
 
   private func limitRange(byRules side: Side, _ admission: inout OrderAdmission, _ stamp: Int64) {
     let symbol = admission.symbol
     if symbols.states[symbol].isProtected { return limitToBand(side, &admission) }
     let band = symbols.states[symbol].filters.rules.execution(side)
-    guard !band.isOpen, let reference = symbols.referencePrice(symbol, at: stamp), reference > 0
-    else { return }
+    guard !band.isOpen, let reference = bandCentre(symbol, stamp) else { return }
     admission.range = band.range(around: reference)
   }
 

@@ -13,11 +13,12 @@ extension Exchange {
     if funds.sweep != nil || !shared.restoreSteps.releasedDeposits.isEmpty, !isSweepPaused {
       return 0
     }
-    let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
+    let deadline = min(
+      nextCountdown ?? .max, symbols.deadline, nextMarkStep, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }
 
-  /// Makes the changes that are due at `stamp`: a pending restore, anchors, expired countdowns, delistings, planned
+  /// Makes the changes that are due at `stamp`: a pending restore, marks, expired countdowns, delistings, planned
   /// calls, indications, triggered stops and waiting deposits. Call this once per log entry, before its requests.
   ///
   /// - Complexity: O(1) if nothing is due.
@@ -26,6 +27,7 @@ extension Exchange {
     if shared.restore.isPending { resumeAfterRestore(stamp, &events) }
     if !shared.restoreSteps.releasedDeposits.isEmpty { continueRelease(stamp, &events) }
     if symbols.anchors.deadline <= stamp { moveAnchors(stamp) }
+    if !symbols.lagging.isEmpty { advanceMarks(stamp) }
     if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
       makeDueChanges(stamp, &events)
@@ -75,6 +77,7 @@ extension Exchange {
     if wasDelisted, anchorPrice(symbol) == 0 {
       setAnchor(symbol, to: symbols.referencePrice(symbol, at: stamp) ?? 0, stamp)
     }
+    followQuotes(symbol, stamp)
     watchQuotes(symbol, stamp)
     resumeActivations(symbol, stamp, &events)
     report(stamp, &events)

@@ -4,7 +4,7 @@
 // A trade is converted at the reference price of the target asset in the quote asset, else in the
 // base asset, else through a third asset. Routes are derived from the symbols, so they have no rows.
 // Invariants: `markets` covers every asset of a symbol. Each asset's bridges are contiguous and in
-// symbol order. An amount is rounded down once per price conversion.
+// symbol order. An amount is rounded down once per price conversion, to a hundred-millionth of a unit.
 // Not here: charging commission (TradeFees), counting volume (FeeTiers).
 
 import Schema
@@ -81,46 +81,52 @@ extension Exchange {
   }
 
   /// Returns `rate` times the value of a trade in the target asset and whether it comes from the quote amount, or
-  /// `nil` if no usable price exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
+  /// `nil` if no usable price exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value. The
+  /// result is in `Amounts.rateUnit`ths of a unit, and its whole units fit in an `Int64`.
   func share(
     _ rate: Int64, ofTrade symbol: SymbolIndex, _ quantity: Int64, _ quote: Int64,
     in routes: PriceRoutes, _ stamp: Int64
-  ) -> (amount: Int64, isOfQuote: Bool)? {
+  ) -> (exact: Int128, isOfQuote: Bool)? {
     let base = symbols.states[symbol].base
     let quoteAsset = symbols.states[symbol].quote
-    if base == routes.asset { return (Amounts.commission(on: quantity, rate: rate), false) }
-    if quoteAsset == routes.asset { return (Amounts.commission(on: quote, rate: rate), true) }
-    if let share = converted(rate, quoteAsset, quote, routes, stamp) { return (share, true) }
-    if let share = converted(rate, base, quantity, routes, stamp) { return (share, false) }
+    let (ofBase, ofQuote) = (Int128(quantity) * Int128(rate), Int128(quote) * Int128(rate))
+    if base == routes.asset { return (ofBase, false) }
+    if quoteAsset == routes.asset { return (ofQuote, true) }
+    if let share = converted(ofQuote, quoteAsset, routes, stamp) { return (share, true) }
+    if let share = converted(ofBase, base, routes, stamp) { return (share, false) }
     guard isAt(Behaviour.bridgedDiscount) else { return nil }
     if let share = bridged(rate, quoteAsset, quote, routes, stamp) { return (share, true) }
     return bridged(rate, base, quantity, routes, stamp).map { ($0, false) }
   }
 
-  private func converted(
-    _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ routes: PriceRoutes, _ stamp: Int64
-  ) -> Int64? {
+  private func converted(_ exact: Int128, _ asset: AssetID, _ routes: PriceRoutes, _ stamp: Int64)
+    -> Int128?
+  {
     let market = routes.market(for: asset)
     guard market != .absent, let price = freshPrice(market, stamp) else { return nil }
-    return rate == Amounts.rateUnit
-      ? Amounts.scaled(amount, times: routes.unit, over: price)
-      : Amounts.commission(on: amount, rate: rate, unit: routes.unit, price: price)
+    let share = exact * Int128(routes.unit) / Int128(price)
+    return share < Int128(Int64.max) * Int128(Amounts.rateUnit) - Int128(Amounts.rateUnit)
+      ? share : nil
   }
 
   // Converts through the first bridge symbol of `asset` for which all prices are available.
   // O(symbols of the asset).
   private func bridged(
     _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ routes: PriceRoutes, _ stamp: Int64
-  ) -> Int64? {
+  ) -> Int128? {
     for bridge in routes.bridges(from: asset) {
-      guard let price = freshPrice(bridge, stamp),
-        let worth = Amounts.scaled(
-          amount, times: injector.has(.discountUnbridged) ? symbols.states[bridge].baseUnit : price,
-          over: symbols.states[bridge].baseUnit), worth <= Amounts.amountMax
+      let unit = symbols.states[bridge].baseUnit
+      guard
+        let price = freshPrice(bridge, stamp).map({ injector.has(.discountUnbridged) ? unit : $0 }),
+        let worth = Amounts.scaled(amount, times: price, over: unit), worth <= Amounts.amountMax
       else { continue }
+      let exact =
+        isAt(Behaviour.takerRounding)
+        ? Int128(amount) * Int128(price) * Int128(rate) / Int128(unit)
+        : Int128(worth) * Int128(rate)
       let quote = symbols.states[bridge].quote
-      if quote == routes.asset { return Amounts.commission(on: worth, rate: rate) }
-      if let share = converted(rate, quote, worth, routes, stamp) { return share }
+      if quote == routes.asset { return exact }
+      if let share = converted(exact, quote, routes, stamp) { return share }
     }
     return nil
   }

@@ -18,10 +18,11 @@ struct SymbolState {
   let quote: AssetID
   /// The number of units in one whole base asset: 10^scale.
   let baseUnit: Int64
+  let quoteUnit: Int64
   let makerRate: Int64
   let takerRate: Int64
   var filters: SymbolFilters
-  /// Whether any of `filters.rules` is enabled.
+  /// The cached value of `filters.rules.hasOptionalRules`.
   var hasRules = false
   /// Whether the symbol has a `PriceAnchor`.
   var isProtected = false
@@ -57,6 +58,9 @@ struct SymbolTable: ~Copyable {
   private(set) var infos: [SymbolInfo] = []
   /// The orders that wait for each symbol's call auction.
   var calls: [CallBook] = []
+  var marks: [Mark] = []
+  /// The symbols whose marks differ from their market prices, in ascending order.
+  var lagging: [SymbolIndex] = []
   var anchors = AnchorTable()
   /// The symbols that have a call or a delisting time, in ascending order.
   private(set) var scheduled: [SymbolIndex] = []
@@ -128,23 +132,27 @@ struct SymbolTable: ~Copyable {
   /// Adds a symbol whose assets exist and whose definition is valid.
   mutating func add(_ info: SymbolInfo) {
     precondition(info.id == nextSymbol, "symbol ids must be consecutive")
-    guard let base = asset(info.base) else { preconditionFailure("the base asset does not exist") }
+    guard let base = asset(info.base), let quote = asset(info.quote) else {
+      preconditionFailure("an asset of the symbol does not exist")
+    }
     symbolByName[info.name] = infos.count
     infos.append(info)
     includeMinNotional(of: info)
     let state = SymbolState(
       id: info.id, base: info.base, quote: info.quote,
-      baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
+      baseUnit: Amounts.unit(scale: base.scale), quoteUnit: Amounts.unit(scale: quote.scale),
+      makerRate: info.makerRate,
       takerRate: info.takerRate, filters: info.filters, status: info.status,
       selfTrade: info.selfTrade, buckets: Int32(buckets.count))
     let index = SymbolIndex(states.allocate(state))
-    states[index].hasRules = info.filters.rules != .none
+    states[index].hasRules = info.filters.rules.hasOptionalRules
     states[index].offersDiscount = info.offersDiscount
     for number in 0..<info.filters.averagePriceMinutes {
       buckets.append(PriceBucket())
       bucketOwners.append((index, number))
     }
     calls.append(CallBook())
+    marks.append(Mark())
     anchors.addSymbol()
     reschedule(index)
   }
@@ -158,7 +166,7 @@ struct SymbolTable: ~Copyable {
   mutating func setFilters(_ index: SymbolIndex, _ filters: SymbolFilters) {
     let (old, quote) = (states[index].filters.minNotional, states[index].quote)
     states[index].filters = filters
-    states[index].hasRules = filters.rules != .none
+    states[index].hasRules = filters.rules.hasOptionalRules
     infos[Int(index)].filters = filters
     guard filters.minNotional != old else { return }
     lowestMinNotionals[Int(quote.value) - 1] = 0
@@ -204,8 +212,10 @@ struct SymbolTable: ~Copyable {
     dirtyBuckets.removeAll()
   }
 
-  mutating func load(_ index: SymbolIndex, _ counters: SymbolCounters, hash: UInt128) {
-    states[index].counters = counters
+  mutating func load(_ index: SymbolIndex, _ counters: SymbolCounters, _ mark: Mark, hash: UInt128)
+  {
+    (states[index].counters, marks[Int(index)]) = (counters, mark)
+    if mark.isLagging { lagging.append(index) }
     states[index].countersTag.hash = hash
   }
 
@@ -247,15 +257,15 @@ extension SymbolTable {
 
 // MARK: Average price
 extension SymbolTable {
-  /// Discards the last price and the average price. The caller publishes the symbol.
+  /// Discards the last price, the mark and the average price. The caller publishes the symbol.
   mutating func restartPrices(_ index: SymbolIndex) {
     self[schedule: index].firstPricedTrade = states[index].counters.nextTrade
     states[index].counters.lastPrice = 0
-    markCounters(index)
+    changeMark(index) { $0.restart(at: 0) }
     let first = Int(states[index].buckets)
     for at in first..<first + Int(states[index].filters.averagePriceMinutes)
     where buckets[at].base > 0 {
-      (buckets[at].quote, buckets[at].base, buckets[at].high) = (0, 0, 0)
+      buckets[at].clear()
       markBucket(at)
     }
   }
@@ -270,7 +280,7 @@ extension SymbolTable {
   /// Records a trade at `stamp` for the symbol's average price.
   @inline(__always)
   mutating func recordTrade(
-    _ index: SymbolIndex, price: Int64, base: Int64, quote: Int64, stamp: Int64, keepsHigh: Bool
+    _ index: SymbolIndex, price: Int64, base: Int64, quote: Int64, stamp: Int64, behaviour: UInt32
   ) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
@@ -281,10 +291,14 @@ extension SymbolTable {
     let at = Int(bucket)
     if buckets[at].minute != minute {
       buckets[at].minute = minute
-      (buckets[at].quote, buckets[at].base, buckets[at].high) = (0, 0, 0)
+      buckets[at].clear()
     }
-    if keepsHigh, buckets[at].base == 0 || buckets[at].high > 0 {
+    let isFirst = buckets[at].base == 0
+    if behaviour >= Behaviour.fairRounding, isFirst || buckets[at].high > 0 {
       buckets[at].high = max(buckets[at].high, price)
+    }
+    if behaviour >= Behaviour.takerRounding {
+      buckets[at].low = isFirst ? price : min(buckets[at].low, price)
     }
     buckets[at].quote += UInt128(UInt64(quote))
     buckets[at].base += UInt128(UInt64(base))
@@ -294,28 +308,34 @@ extension SymbolTable {
   /// Returns the volume-weighted average price over `averagePriceMinutes`, or the last price if
   /// that window has no trades. Returns `nil` before the first trade since the symbol was listed.
   func referencePrice(_ index: SymbolIndex, at stamp: Int64) -> Int64? {
-    let counters = states[index].counters
-    guard counters.lastPrice > 0 else { return nil }
+    let last = states[index].counters.lastPrice
+    return last > 0 ? averagePrice(index, at: stamp) ?? last : nil
+  }
+
+  /// Returns the volume-weighted average price over `averagePriceMinutes`, or `nil` if that window has no trades.
+  func averagePrice(_ index: SymbolIndex, at stamp: Int64) -> Int64? {
     let width = Int64(states[index].filters.averagePriceMinutes)
     let minute = stamp / Self.minute
     var quote: UInt128 = 0
     var base: UInt128 = 0
-    var high: Int64 = 0
+    var (low, high): (Int64, Int64) = (.max, 0)
     for i in 0..<Int(width) {
       let bucket = buckets[Int(states[index].buckets) + i]
       let (age, overflow) = minute.subtractingReportingOverflow(bucket.minute)
       if overflow || age < 0 || age >= width { continue }
       quote &+= bucket.quote
       base &+= bucket.base
-      if bucket.base > 0 { high = max(high, bucket.high == 0 ? .max : bucket.high) }
+      guard bucket.base > 0 else { continue }
+      (low, high) = (min(low, bucket.low), max(high, bucket.high == 0 ? .max : bucket.high))
     }
     let unit = UInt128(UInt64(states[index].baseUnit))
     let (product, overflow) = quote.multipliedReportingOverflow(by: unit)
-    guard base > 0, !overflow, let price = Int64(exactly: product / base) else {
-      return counters.lastPrice
+    guard base > 0 else { return nil }
+    guard !overflow, let price = Int64(exactly: product / base) else {
+      return states[index].counters.lastPrice
     }
-    // Tiny fills that round up must not lift the average above every trade.
-    return min(price, high)
+    // The rounding of tiny fills must not move the average beyond every trade.
+    return min(max(price, low), high)
   }
 
   /// Returns the calendar minutes since the last trade, or `nil` if the symbol has no price

@@ -1,9 +1,9 @@
 // SymbolTriggers: conditional orders that wait for a price, and the logic that triggers them.
 //
-// Matching records its trade prices. Afterwards, all orders that those prices trigger are queued for activation in id
-// order, and any orders that they trigger in turn queue behind them. The check pauses when the entry's budget is used
-// up, and a later entry continues it with the same result.
-// Invariants: an order triggers once, and only by a trade that follows its placement.
+// Trades and moves of the mark record prices. Afterwards, all orders that those prices trigger are queued for
+// activation in id order, and any orders that they trigger in turn queue behind them. The check pauses when the entry's
+// budget is used up, and a later entry continues it with the same result.
+// Invariants: an order triggers once, and only by a price that follows its placement.
 // Not here: trailing orders (TrailingStops), running activations (Exchange+Activations).
 
 import Schema
@@ -15,7 +15,7 @@ struct SymbolTriggers {
   let above: Heaps.Heap
   /// Orders that trigger at or below their stop price, highest first.
   let below: Heaps.Heap
-  /// Orders that were placed after an unchecked trade, oldest first.
+  /// Orders that were placed after an unchecked price, oldest first.
   let unarmed: Heaps.Heap
   /// Triggered orders that have no place in `activations` yet, by id.
   let triggered: Heaps.Heap
@@ -23,6 +23,9 @@ struct SymbolTriggers {
   let activations: Heaps.Heap
   /// The same for activations that cannot take part in a call, and so wait for its end.
   let continuousActivations: Heaps.Heap
+  /// Triggered stop-market orders that wait for a quote within their limit, by limit and then by id.
+  private let unfilledBuys: Heaps.Heap
+  private let unfilledSells: Heaps.Heap
   var prices = UncheckedPrices()
   private var trailingBuys: TrailingStops
   private var trailingSells: TrailingStops
@@ -30,12 +33,15 @@ struct SymbolTriggers {
   init(_ heaps: inout Heaps) {
     (above, below, unarmed) = (heaps.make(), heaps.make(), heaps.make())
     (triggered, activations, continuousActivations) = (heaps.make(), heaps.make(), heaps.make())
+    (unfilledBuys, unfilledSells) = (heaps.make(), heaps.make())
     (trailingBuys, trailingSells) = (TrailingStops(&heaps), TrailingStops(&heaps))
   }
 
   func activations(joiningCall: Bool) -> Heaps.Heap {
     joiningCall ? activations : continuousActivations
   }
+
+  func unfilled(_ side: Side) -> Heaps.Heap { side == .buy ? unfilledBuys : unfilledSells }
 
   subscript(trailing side: Side) -> TrailingStops {
     _read { if side == .buy { yield trailingBuys } else { yield trailingSells } }
@@ -69,7 +75,10 @@ extension Exchange {
   /// a trade may have to rewrite all their rows.
   static let trailingOrdersMax: Int32 = 10_000
 
-  /// Adds an order that waits for its price or for its activation.
+  /// The activation number of an interrupted stop. The first order in the book took it, so no other activation has it.
+  static let interruptedNumber: UInt64 = 1
+
+  /// Adds an order that waits for its price, for its activation or for a quote.
   mutating func park(_ slot: Int32) {
     let symbol = book.orders[slot].symbol
     triggers.open(symbol)
@@ -88,16 +97,35 @@ extension Exchange {
 
   /// Returns the first activation that can run in the symbol's status: an order slot, or the complement of a list slot.
   func nextActivation(_ symbol: SymbolIndex) -> Int32? {
-    let first = triggers.heaps.first(triggers[symbol].activations)
+    var first = triggers.heaps.first(triggers[symbol].activations)
     guard symbols.states[symbol].status == .trading else {
-      let joinsCall =
-        symbols.states[symbol].status == .auction && symbols.states[symbol].isProtected
-      return joinsCall ? first?.value : nil
+      guard symbols.states[symbol].status == .auction, protectsStops(symbol) else { return nil }
+      return firstUnfilled(.buy, symbol) ?? firstUnfilled(.sell, symbol) ?? first?.value
     }
-    guard let other = triggers.heaps.first(triggers[symbol].continuousActivations) else {
-      return first?.value
+    if let other = triggers.heaps.first(triggers[symbol].continuousActivations),
+      first.map({ other.key < $0.key }) ?? true
+    {
+      first = other
     }
-    return first.map { $0.key < other.key ? $0.value : other.value } ?? other.value
+    if first?.key.0 == Int64(Self.interruptedNumber) { return first?.value }
+    return quotedStop(.buy, symbol) ?? quotedStop(.sell, symbol) ?? first?.value
+  }
+
+  /// Returns whether the symbol's stop-market orders get a limit, and its triggered stops take part in calls.
+  func protectsStops(_ symbol: SymbolIndex) -> Bool {
+    isAt(Behaviour.priceLimits) || symbols.states[symbol].isProtected
+  }
+
+  private func firstUnfilled(_ side: Side, _ symbol: SymbolIndex) -> Int32? {
+    triggers.heaps.first(triggers[symbol].unfilled(side))?.value
+  }
+
+  /// Returns the first unfilled stop on a side, if the book has an order within its limit.
+  private func quotedStop(_ side: Side, _ symbol: SymbolIndex) -> Int32? {
+    guard let slot = firstUnfilled(side, symbol), !injector.has(.stopForgotten),
+      book.nextMaker(bestOpposite(side, symbol), for: side, limit: book.orders[slot].price) >= 0
+    else { return nil }
+    return slot
   }
 
   /// Removes an order from the call or from the triggers.
@@ -105,7 +133,7 @@ extension Exchange {
     switch phase {
     case .working, .pending: break
     case .called: dequeue(called: slot)
-    case .waiting, .following, .fired:
+    case .waiting, .following, .fired, .unfilled:
       removeFromHeap(slot)
       countUnparked(book.orders[slot].symbol)
     }
@@ -131,12 +159,15 @@ extension Exchange {
     )
     let number = Int64(clamping: state.activation)
     let place: (heap: Heaps.Heap, key: Int64)
-    if state.phase == .fired, number == 0 {
+    if state.phase == .unfilled {
+      let rank = record.side == .buy ? -record.price : record.price
+      place = (triggers[symbol].unfilled(record.side), rank)
+    } else if state.phase == .fired, number == 0 {
       place = (triggers[symbol].triggered, injector.has(.activationsReversed) ? -id : id)
     } else if state.phase == .fired {
       let mayRest = book.orders[view: slot].timeInForce == .gtc
       place = (triggers[symbol].activations(joiningCall: mayRest), number)
-    } else if number > triggers[symbol].prices.first?.trade ?? .max {
+    } else if number > triggers[symbol].prices.first?.number ?? .max {
       place = (triggers[symbol].unarmed, number)
     } else if state.phase == .following {
       return join(trailing: slot)
@@ -185,7 +216,7 @@ extension Exchange {
       clamping: record.side.threshold(Int64(terms.trailingDelta), from: extreme).magnitude)
   }
 
-  /// Queues the orders that the recorded trade prices trigger. Returns `false` if the budget has run out first.
+  /// Queues the orders that the recorded prices trigger. Returns `false` if the budget has run out first.
   mutating func checkTriggers(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch)
     -> Bool
   {
@@ -198,7 +229,7 @@ extension Exchange {
       }
       triggers[symbol].prices.removeFirst(symbol, &shared.writer)
       while let (key, slot) = triggers.heaps.first(triggers[symbol].unarmed),
-        key.0 <= triggers[symbol].prices.first?.trade ?? .max
+        key.0 <= triggers[symbol].prices.first?.number ?? .max
       {
         removeFromHeap(slot)
         addToHeap(slot)
@@ -213,19 +244,20 @@ extension Exchange {
     return true
   }
 
-  /// Triggers the orders whose stop price a trade has reached, or starts their tracking.
+  /// Triggers the orders whose stop price has been reached, or starts their tracking.
   /// Returns whether it has finished.
   private mutating func checkStops(
-    _ symbol: SymbolIndex, _ traded: TradePrice, _ stamp: Int64, _ events: inout EventBatch
+    _ symbol: SymbolIndex, _ seen: NumberedPrices, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
-    guard first(symbol, metBy: traded.price) != nil else { return true }
-    let since = isAt(Behaviour.boundedWork) ? UInt64(traded.trade) : 0
+    guard first(symbol, metBy: seen.prices) != nil else { return true }
+    let since = isAt(Behaviour.boundedWork) ? UInt64(seen.number) : 0
     var started: [Int32] = []
-    while hasBudget, let slot = first(symbol, metBy: traded.price) {
+    while hasBudget, let slot = first(symbol, metBy: seen.prices) {
       if book.orders[view: slot].extras.terms.trailingDelta == 0 {
         fire(slot)
       } else {
-        repark(slot) { ($0.phase, $0.extreme, $0.activation) = (.following, traded.price, since) }
+        let extreme = seen.prices.extreme(for: book.orders[slot].side)
+        repark(slot) { ($0.phase, $0.extreme, $0.activation) = (.following, extreme, since) }
         started.append(slot)
       }
     }
@@ -235,15 +267,16 @@ extension Exchange {
       book.orders[view: slot].updatedAt = stamp
       events.append(.orderTriggered(book.orders[view: slot]))
     }
-    return first(symbol, metBy: traded.price) == nil
+    return first(symbol, metBy: seen.prices) == nil
   }
 
-  private func first(_ symbol: SymbolIndex, metBy price: Int64) -> Int32? {
+  private func first(_ symbol: SymbolIndex, metBy prices: StopPrices) -> Int32? {
     let late: Int64 = injector.has(.stopLate) ? 1 : 0
-    if let (key, slot) = triggers.heaps.first(triggers[symbol].above), key.0 <= price - late {
+    if let (key, slot) = triggers.heaps.first(triggers[symbol].above), key.0 <= prices.low - late {
       return slot
     }
-    if let (key, slot) = triggers.heaps.first(triggers[symbol].below), key.0 <= -price - late {
+    if let (key, slot) = triggers.heaps.first(triggers[symbol].below), key.0 <= -prices.high - late
+    {
       return slot
     }
     return nil

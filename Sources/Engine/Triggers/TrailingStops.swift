@@ -1,7 +1,7 @@
 // TrailingStops: the trailing orders that track the price, in groups that share an extreme price.
 //
 // A better price merges groups, so a trade costs nothing per order. For the same reason, an order's row keeps the
-// extreme at which it began. A group's row records that a trade has moved all earlier orders at least to its extreme.
+// extreme at which it began. A group's row records that a price has moved all earlier orders at least to its extreme.
 // Below `Behaviour.boundedWork`, the orders' rows are rewritten instead.
 // Invariants: an extreme moves only in the order's favour. Each side has one group per extreme, and none is empty.
 // Not here: stop prices and the order of activation (SymbolTriggers).
@@ -17,8 +17,8 @@ struct TrailingStops {
   fileprivate let byTrigger: Heaps.Heap
   /// The group of each extreme. It is never iterated.
   fileprivate var groups: [Int64: Int32] = [:]
-  /// The groups that were loaded from rows, oldest trade first. It is empty once the orders are loaded.
-  fileprivate var loaded: [(trade: Int64, extreme: Int64)] = []
+  /// The groups that were loaded from rows, oldest price first. It is empty once the orders are loaded.
+  fileprivate var loaded: [(number: Int64, extreme: Int64)] = []
 
   init(_ heaps: inout Heaps) { (byExtreme, byTrigger) = (heaps.make(), heaps.make()) }
 }
@@ -30,8 +30,8 @@ struct TrailingGroup {
   fileprivate let extreme: Int64
   /// The orders, by delta.
   let orders: Heaps.Heap
-  /// The last trade that moved orders to this group, or 0 if the group has no row.
-  fileprivate var trade: Int64 = 0
+  /// The number of the last price that moved orders to this group, or 0 if the group has no row.
+  fileprivate var number: Int64 = 0
   fileprivate var extremeNode: Int32 = -1
   fileprivate var triggerNode: Int32 = -1
 
@@ -42,10 +42,10 @@ struct TrailingGroup {
   }
 
   fileprivate var row: [UInt8]? {
-    guard trade > 0 else { return nil }
+    guard number > 0 else { return nil }
     return Packer.bytes(9) {
       $0.u8(RowValues.version)
-      $0.i64(trade)
+      $0.i64(number)
     }
   }
 
@@ -75,7 +75,8 @@ extension Exchange {
     let record = book.orders[slot]
     let (state, side) = (book.conditionals[record.conditional], record.side)
     let loaded = triggers[record.symbol][trailing: side].loaded
-    let moved = loaded[loaded.partitionPoint { $0.trade < state.activation }...].first?.extreme ?? 0
+    let moved =
+      loaded[loaded.partitionPoint { $0.number < state.activation }...].first?.extreme ?? 0
     let group = group(
       at: side.favour(moved) > side.favour(state.extreme) ? moved : state.extreme, side,
       record.symbol)
@@ -117,41 +118,47 @@ extension Exchange {
 
   /// Triggers the orders from whose extreme a price has reversed far enough, and moves the extremes that it improves.
   /// Returns `false` if the budget has run out first.
-  mutating func checkTrailing(_ side: Side, _ symbol: SymbolIndex, _ traded: TradePrice) -> Bool {
-    let favour = side.favour(traded.price)
+  mutating func checkTrailing(_ side: Side, _ symbol: SymbolIndex, _ seen: NumberedPrices) -> Bool {
+    let reversed = side.favour(seen.prices.extreme(for: side.opposite))
     while let (key, group) = triggers.heaps.first(triggers[symbol][trailing: side].byTrigger),
-      key.0 <= -favour,
+      key.0 <= -reversed,
       let (order, slot) = triggers.heaps.first(triggers.groups[group].orders),
-      favour <= triggers.groups[group].threshold(order.0)
+      reversed <= triggers.groups[group].threshold(order.0)
     {
       guard hasBudget else { return false }
       fire(slot, extreme: triggers.groups[group].extreme)
     }
+    let price = seen.prices.extreme(for: side)
+    let favour = side.favour(price)
     // A sweep moves the extremes only once, at its best price.
-    if let next = triggers[symbol].prices.second, side.favour(next.price) > favour { return true }
+    if let next = triggers[symbol].prices.second?.prices.extreme(for: side),
+      side.favour(next) > favour
+    {
+      return true
+    }
     let byExtreme = triggers[symbol][trailing: side].byExtreme
     while let (key, worst) = triggers.heaps.first(byExtreme), key.0 < favour {
       guard hasBudget else { return false }
       // No group is skipped, so that the rows are right wherever the budget runs out.
       let second = isAt(Behaviour.boundedWork) ? triggers.heaps.second(byExtreme) : nil
-      let next = second.map { triggers.groups[$0].extreme } ?? traded.price
-      move(worst, to: side.favour(next) < favour ? next : traded.price, by: traded.trade)
+      let next = second.map { triggers.groups[$0].extreme } ?? price
+      move(worst, to: side.favour(next) < favour ? next : price, by: seen.number)
     }
     if injector.has(.trailingBack), let (key, worst) = triggers.heaps.first(byExtreme),
       key.0 > favour
     {
-      move(worst, to: traded.price, by: traded.trade)
+      move(worst, to: price, by: seen.number)
     }
     return true
   }
 
-  private mutating func move(_ slot: Int32, to extreme: Int64, by trade: Int64) {
+  private mutating func move(_ slot: Int32, to extreme: Int64, by number: Int64) {
     work.spend()
     let source = triggers.groups[slot]
     let target = group(at: extreme, source.side, source.symbol)
     let old = triggers.groups[target]
     if isAt(Behaviour.boundedWork) {
-      triggers.groups[target].trade = trade
+      triggers.groups[target].number = number
       shared.writer.write(old.key, triggers.groups[target].row, insteadOf: old.row)
     } else {
       for order in triggers.heaps.values(source.orders) {
@@ -172,18 +179,18 @@ extension Exchange {
       var (k, v) = (ByteReader(key), ByteReader(value))
       try k.keyStart(RowKind.trailingGroup)
       try v.rowVersion()
-      let (extreme, trade) = (try k.i64(), try v.i64())
+      let (extreme, number) = (try k.i64(), try v.i64())
       guard let symbol = exchange.symbols.index(of: SymbolID(try k.u32())),
         let side = Side(rawValue: try k.u8()),
-        extreme > 0, trade > 0, k.left == 0, v.left == 0
+        extreme > 0, number > 0, k.left == 0, v.left == 0
       else { throw .invalid("trailing group row") }
       exchange.triggers.open(symbol)
       let group = exchange.group(at: extreme, side, symbol)
-      exchange.triggers.groups[group].trade = trade
+      exchange.triggers.groups[group].number = number
       groups.append(exchange.triggers.groups[group])
     }
-    for group in groups.sorted(by: { $0.trade < $1.trade }) {
-      triggers[group.symbol][trailing: group.side].loaded.append((group.trade, group.extreme))
+    for group in groups.sorted(by: { $0.number < $1.number }) {
+      triggers[group.symbol][trailing: group.side].loaded.append((group.number, group.extreme))
     }
     try loadOrders(&self)
     for group in groups {

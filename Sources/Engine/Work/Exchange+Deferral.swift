@@ -2,7 +2,7 @@
 //
 // Invariants: the takers of a symbol run in log order, and after all earlier cancels of open orders. The requests of
 // one account on one symbol run in log order too, except that such a cancel overtakes any that wait.
-// Not here: deadlines, duplicates and replies (Replica's StateMachine).
+// Not here: duplicates (Replica's StateMachine), the cancels of a request whose orders wait (Exchange+EarlyCancels).
 
 import Schema
 import Wire
@@ -16,12 +16,23 @@ extension Command {
     default: false
     }
   }
+
+  /// Returns whether a reply has the form that the command's early cancels give.
+  fileprivate func hasCancels(like reply: Reply) -> Bool {
+    switch (self, reply) {
+    case (.batchOrders(let batch), .batch(let cancels, _)):
+      cancels.count == batch.count - batch.orders.count
+    case (.cancelReplace, .replaced): true
+    default: false
+    }
+  }
 }
 
 /// The decision on a request of the current entry.
 package enum Deferral: Equatable {
   case runsNow, waits
-  case rejected(Rejection)
+  /// The request has finished with this reply.
+  case answered(Reply)
 }
 
 extension Exchange {
@@ -43,53 +54,118 @@ extension Exchange {
 
   /// Stores a request if it must wait. `position` is its place in the entry at `index`.
   package mutating func deferIfNeeded(
-    _ request: Request, index: UInt64, position: Int, stamp: Int64
+    _ request: Request, index: UInt64, position: Int, stamp: Int64, _ events: inout EventBatch
   ) -> Deferral {
     let command = request.command
     guard mayDefer, let (account, symbol) = market(of: command) else { return .runsNow }
     let isUrgent = isUrgent(command, account, symbol)
-    let waits =
-      waitsForAuction(command, account, symbol) || !hasBudget && isLarge(command, account, symbol)
-      || !isUrgent && mustFollow(command, account, symbol) && !injector.has(.takerOvertakes)
-    guard waits else {
+    let isHeld = isHeld(command, account, symbol)
+    guard isHeld || !isUrgent && mustFollow(command, account, symbol) else {
       if isUrgent { overtake(with: request, at: .max, stamp) }
       return .runsNow
     }
-    // Waiting orders must not keep a cancel out.
-    let factor = isUrgent ? 2 : 1
-    guard deferred.count < factor * work.limits.deferred else {
-      return .rejected(.waitingRequestsFull)
-    }
-    guard deferred.byAccount[account]?.count ?? 0 < factor * work.limits.deferredPerAccount else {
-      return .rejected(.tooManyWaitingRequests)
-    }
-    let new = DeferredRequest(
+    var new = DeferredRequest(
       place: UInt128(index) << 64 | UInt128(position), account: account, symbol: symbol,
-      isUrgent: isUrgent, stamp: stamp, request: request)
+      isUrgent: isUrgent, stamp: stamp, request: request,
+      prices: isAt(Behaviour.earlyCancels) ? pricesForNewStops(symbol) : nil)
+    if !isUrgent, let cancels = earlyCancels(of: command, account) {
+      new.cancels = self.isHeld(cancels, account, symbol) ? .due : cancelEarly(new, stamp, &events)
+      // The orders may have crossed only those that are now cancelled.
+      if new.hasCancelled, !isHeld, !mustFollow(command, account, symbol) {
+        return .answered(apply(new, stamp: stamp, &events))
+      }
+    }
+    if let refusal = refusal(toQueue: new) {
+      var reply = PackedBytes()
+      apply(new, unless: refusal, stamp, &events, &reply)
+      return .answered(Self.decoded(reply[0..<reply.count], at: stamp))
+    }
     deferred.append(new)
-    if !injector.has(.deferralUnstored) { shared.writer.write(new.key, new.row, insteadOf: nil) }
+    if !injector.has(.deferralUnstored) {
+      DeferredRequest.store(new, insteadOf: nil, &shared.writer)
+    }
     return .waits
   }
 
+  private func refusal(toQueue new: DeferredRequest) -> Rejection? {
+    // Waiting orders must not keep a cancel out.
+    let factor = new.isUrgent || new.cancels == .due ? 2 : 1
+    if deferred.count >= factor * work.limits.deferred { return .waitingRequestsFull }
+    let own = deferred.byAccount[new.account]?.count ?? 0
+    return own >= factor * work.limits.deferredPerAccount ? .tooManyWaitingRequests : nil
+  }
+
   /// Removes and returns the oldest request that can run now. Call it after `passTime`, until it returns `nil`.
-  package mutating func takeDeferred(at stamp: Int64) -> DeferredRequest? {
-    guard !deferred.isEmpty, hasBudget,
+  package mutating func takeDeferred(at stamp: Int64, _ events: inout EventBatch)
+    -> DeferredRequest?
+  {
+    while !deferred.isEmpty, hasBudget,
       let head = nextHead(isUrgent: true) ?? nextHead(isUrgent: false)
-    else { return nil }
-    var old = deferred.remove(head: head)
-    shared.writer.write(old.key, nil, insteadOf: old.row)
-    if case .batchOrders(let batch) = old.request.command { work.spend(batch.count) }
-    work.spend()
-    if old.isUrgent, stamp <= old.request.header.deadline {
-      overtake(with: old.request, at: old.place, stamp)
-    }
-    // The countdown may still wait for its turn behind those of other accounts.
-    if !old.isUrgent,
-      countdowns.hasExpired(old.account, on: old.symbol, after: old.stamp, by: stamp)
     {
-      old.isExpired = true
+      var old = deferred.remove(head: head)
+      if case .batchOrders(let batch) = old.request.command { work.spend(batch.count) }
+      work.spend()
+      let isInTime = stamp <= old.request.header.deadline
+      if old.cancels == .due {
+        let cancels = isInTime && !old.isExpired ? cancelEarly(old, stamp, &events) : .withOrders
+        change(old) { $0.cancels = cancels }
+        continue
+      }
+      DeferredRequest.store(nil, insteadOf: old, &shared.writer)
+      if old.isUrgent, isInTime { overtake(with: old.request, at: old.place, stamp) }
+      // The countdown may still wait for its turn behind those of other accounts.
+      if !old.isUrgent,
+        countdowns.hasExpired(old.account, on: old.symbol, after: old.stamp, by: stamp)
+      {
+        old.isExpired = true
+      }
+      return old
     }
-    return old
+    return nil
+  }
+
+  /// Applies a request that has waited. Its deadline still holds, because a node may have reported it as expired.
+  package mutating func apply(
+    _ waiting: DeferredRequest, stamp: Int64, _ events: inout EventBatch, reply: inout PackedBytes
+  ) {
+    let refusal: Rejection? =
+      stamp > waiting.request.header.deadline
+      ? .deadlinePassed : waiting.isExpired ? .overtakenByCancel : nil
+    apply(waiting, unless: refusal, stamp, &events, &reply)
+  }
+
+  /// Applies a request that has waited, and returns the decoded reply.
+  package mutating func apply(_ waiting: DeferredRequest, stamp: Int64, _ events: inout EventBatch)
+    -> Reply
+  {
+    var reply = PackedBytes()
+    apply(waiting, stamp: stamp, &events, reply: &reply)
+    return Self.decoded(reply[0..<reply.count], at: stamp)
+  }
+
+  private mutating func apply(
+    _ waiting: DeferredRequest, unless refusal: Rejection?, _ stamp: Int64,
+    _ events: inout EventBatch, _ reply: inout PackedBytes
+  ) {
+    deferred.arrivalPrices = waiting.prices
+    defer { deferred.arrivalPrices = nil }
+    if case .done(let time, let earlier) = waiting.cancels {
+      finish(
+        waiting.request, after: Self.decoded(earlier, at: time), unless: refusal, stamp, &events,
+        &reply)
+    } else if let refusal {
+      ReplyCodec.pack(rejected: refusal, into: &reply)
+    } else {
+      apply(inEntry: waiting.request, stamp: stamp, &events, reply: &reply)
+    }
+  }
+
+  /// Changes a request that still waits.
+  private mutating func change(_ old: DeferredRequest, _ body: (inout DeferredRequest) -> Void) {
+    var new = old
+    body(&new)
+    deferred.byID[new.request.header.requestID] = new
+    DeferredRequest.store(new, insteadOf: old, &shared.writer)
   }
 
   private func nextHead(isUrgent: Bool) -> Int? {
@@ -114,14 +190,14 @@ extension Exchange {
   ) {
     for ticket in deferred.byAccount[account] ?? []
     where !ticket.queue.isUrgent && (symbol == .absent || symbol == ticket.queue.symbol) {
-      guard var new = deferred.byID[ticket.id], !new.isExpired, isEarlier(new) else {
-        continue
-      }
-      let old = new.row
-      new.isExpired = true
-      deferred.byID[ticket.id] = new
-      shared.writer.write(new.key, new.row, insteadOf: old)
+      guard let old = deferred.byID[ticket.id], !old.isExpired, isEarlier(old) else { continue }
+      change(old) { $0.isExpired = true }
     }
+  }
+
+  /// Returns whether a command must wait for the end of a call or for budget, even if it only cancels.
+  private func isHeld(_ command: Command, _ account: AccountIndex, _ symbol: SymbolIndex) -> Bool {
+    waitsForAuction(command, account, symbol) || !hasBudget && isLarge(command, account, symbol)
   }
 
   /// Returns whether a command may cost much more than an order, even without a trade.
@@ -141,17 +217,29 @@ extension Exchange {
   private func mustFollow(_ command: Command, _ account: AccountIndex, _ symbol: SymbolIndex)
     -> Bool
   {
-    if deferred.byAccount[account]?.contains(where: { $0.queue.symbol == symbol }) == true {
+    guard !injector.has(.takerOvertakes) else { return false }
+    let own = (deferred.byAccount[account] ?? []).lazy.filter { $0.queue.symbol == symbol }
+    // Requests expire oldest first. An expired one changes nothing, so the next quote need not wait for it.
+    if let last = own.last,
+      !isAt(Behaviour.earlyCancels) || deferred.byID[last.id]?.isExpired != true
+        || own.contains(where: \.queue.isUrgent)
+    {
       return true
     }
+    let takersWait = deferred.queues[.init(symbol: symbol)] != nil
     guard symbols.states[symbol].status == .trading,
-      !hasBudget || hasTriggerWork(symbol) || deferred.queues[.init(symbol: symbol)] != nil
+      !hasBudget || hasTriggerWork(symbol) || takersWait
     else { return false }
+    // A stop or a pending leg would be activated ahead of the waiting takers.
+    let queuesStops = takersWait && isAt(Behaviour.earlyCancels) && !injector.has(.stopOvertakes)
+    func follows(_ orders: [PlaceOrder]) -> Bool {
+      queuesStops && orders.contains(where: \.type.waitsForPrice) || mayTake(orders, symbol)
+    }
     return switch command {
-    case .placeOrder(let order): mayTake([order], symbol)
-    case .cancelReplace(let replace): mayTake([replace.order], symbol)
-    case .placeOrderList(let list): mayTake(Array(list.legs.prefix(1)), symbol)
-    case .batchOrders(let batch): mayTake(batch.orders, symbol)
+    case .placeOrder(let order): follows([order])
+    case .cancelReplace(let replace): follows([replace.order])
+    case .placeOrderList(let list): queuesStops || follows(Array(list.legs.prefix(1)))
+    case .batchOrders(let batch): follows(batch.orders)
     default: false
     }
   }
@@ -165,10 +253,15 @@ extension Exchange {
       && mayTake([order], symbol)
   }
 
-  /// Returns whether a command ends a call, or only cancels orders that are open.
+  /// Returns whether a command ends a call, or only cancels orders that are open or waiting.
   private func isUrgent(_ command: Command, _ account: AccountIndex, _ symbol: SymbolIndex) -> Bool
   {
-    if command.onlyCancelsAll { return shared.accounts.openOrderList(account, symbol).count > 0 }
+    if command.onlyCancelsAll {
+      // The account's orders may all be waiting, since their cancels have run early.
+      return shared.accounts.openOrderList(account, symbol).count > 0
+        || isAt(Behaviour.earlyCancels)
+          && deferred.byAccount[account]?.contains { $0.queue == .init(symbol: symbol) } == true
+    }
     return switch command {
     case .uncross: true
     case .cancelOrder(let cancel): (try? find(cancel, account)) != nil
@@ -220,20 +313,43 @@ extension Exchange {
   }
 
   mutating func loadDeferred(_ rows: any RowReader) throws {
-    try each(rows, RowKind.deferredRequest) { exchange, key, value, _ throws(WireError) in
-      var (k, v) = (ByteReader(key), ByteReader(value))
-      try k.keyStart(RowKind.deferredRequest)
-      try v.rowVersion()
-      let (stamp, request) = (try v.i64(), try CommandCodec.decode(&v))
-      guard let (account, symbol) = exchange.market(of: request.command),
-        !exchange.isDeferred(request.header.requestID)
-      else { throw .invalid("deferred request row") }
-      let stored = DeferredRequest(
-        place: try k.u128(), account: account, symbol: symbol, isUrgent: try v.bool(), stamp: stamp,
-        request: request,
-        isExpired: try v.bool())
-      guard stored.key == key, stored.row == value else { throw .invalid("deferred request row") }
-      exchange.deferred.append(stored)
+    var values: [(place: UInt128, bytes: [UInt8], chunks: Int)] = []
+    try each(rows, RowKind.deferredRequest) { _, key, value, _ throws(WireError) in
+      var reader = ByteReader(key)
+      try reader.keyStart(RowKind.deferredRequest)
+      let place = try reader.u128()
+      if values.last?.place != place { values.append((place, [], 0)) }
+      guard key == DeferredRequest.key(place, chunk: values[values.count - 1].chunks) else {
+        throw .invalid("deferred request row")
+      }
+      values[values.count - 1].bytes += value
+      values[values.count - 1].chunks += 1
     }
+    for (place, bytes, _) in values { deferred.append(try deferredRequest(at: place, bytes)) }
+  }
+
+  private func deferredRequest(at place: UInt128, _ value: [UInt8]) throws(WireError)
+    -> DeferredRequest
+  {
+    var v = ByteReader(value)
+    let version = try v.rowVersion(upTo: 2)
+    let (stamp, request) = (try v.i64(), try CommandCodec.decode(&v))
+    guard let (account, symbol) = market(of: request.command),
+      !isDeferred(request.header.requestID)
+    else { throw .invalid("deferred request row") }
+    var stored = DeferredRequest(
+      place: place, account: account, symbol: symbol, isUrgent: try v.bool(), stamp: stamp,
+      request: request, isExpired: try v.bool())
+    if version > 1 { stored.prices = try StopPrices(low: v.i64(), high: v.i64()) }
+    if v.left > 0, !stored.isUrgent {
+      stored.cancels = try v.bool() ? .done(stamp: v.i64(), reply: Array(v.raw(v.left))) : .due
+    }
+    if case .done(let time, let reply) = stored.cancels {
+      guard request.command.hasCancels(like: try ReplyCodec.decode(reply, at: time)) else {
+        throw .invalid("deferred request row")
+      }
+    }
+    guard stored.value == value else { throw .invalid("deferred request row") }
+    return stored
   }
 }

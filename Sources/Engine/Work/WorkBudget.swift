@@ -47,6 +47,8 @@ struct WorkBudget {
   var matches = 0
   /// Whether the limit of matches has stopped the last order.
   var isCutOff = false
+  /// Whether the current order found no unfinished triggers on its symbol, so that any are its own.
+  var foundNoTriggers = false
   private var units = 0
   private var end = Int.max
 
@@ -59,7 +61,10 @@ struct WorkBudget {
   /// Allows `count` further units.
   mutating func allow(_ count: Int) { end = used + count }
 
-  mutating func beginEntry() { (units, visits.count, matches, end) = (0, 0, 0, limits.entry / 2) }
+  mutating func beginEntry() {
+    (units, visits.count, matches, end) = (0, 0, 0, limits.entry / 2)
+    foundNoTriggers = false
+  }
 }
 
 extension Exchange {
@@ -76,6 +81,12 @@ extension Exchange {
 
   @inline(__always) var matchesLeft: Int {
     isAt(Behaviour.boundedWork) ? work.limits.matches - work.matches : .max
+  }
+
+  @inline(__always)
+  mutating func beginCommand(_ events: inout EventBatch) {
+    events.claim()
+    (activationsRun, work.matches, work.foundNoTriggers) = (0, 0, false)
   }
 
   /// Whether the next entry has work to continue.

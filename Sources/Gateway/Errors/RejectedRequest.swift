@@ -60,7 +60,9 @@ struct RejectedRequest {
       .auctionUnfinished:
       invalid("Market is closed.", .halted)
     case .auctionOrderRefused:
-      rejected("The market is in an auction, which accepts only LIMIT GTC orders.", .auction)
+      rejected(
+        "The market is in an auction, which accepts only orders that can wait, such as LIMIT GTC.",
+        .auction)
     case .auctionFull:
       rejected(
         "Too many orders wait for the auction. Cancel one, or wait until it ends.", .auctionFull)

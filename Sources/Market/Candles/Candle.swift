@@ -117,11 +117,14 @@ func saturating(_ a: Int64, _ b: Int64) -> Int64 {
   return overflow ? Int64.max : sum
 }
 
-/// Returns the average price, `quote` divided by `volume`, in quote units per whole base unit,
-/// rounded down; 0 if the volume is 0.
-func averagePrice(quote: Int128, volume: Int128, baseScale: Int) -> Int64 {
-  let product = quote.magnitude.multipliedFullWidth(
-    by: UInt128(Amounts.unit(scale: UInt8(baseScale))))
-  guard volume.magnitude > product.high else { return 0 }
-  return Int64(clamping: volume.magnitude.dividingFullWidth(product).quotient)
+extension Candle {
+  /// Returns the quote volume divided by the volume, in quote units per whole base unit, rounded down; 0 if the volume
+  /// is 0. It stays within the candle's prices, which the rounding of tiny fills would otherwise exceed.
+  func averagePrice(baseScale: Int) -> Int64 {
+    let product = quoteVolume.magnitude.multipliedFullWidth(
+      by: UInt128(Amounts.unit(scale: UInt8(baseScale))))
+    guard volume.magnitude > product.high else { return 0 }
+    return min(
+      max(Int64(clamping: volume.magnitude.dividingFullWidth(product).quotient), low), high)
+  }
 }

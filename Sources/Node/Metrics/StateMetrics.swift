@@ -9,14 +9,11 @@ import Synchronization
 final class StateMetrics: Sendable {
   let funds = Mutex(FundsMetrics())
   let markets = Mutex(MarketMetrics())
-  /// The volatility halts that have started while this node was serving.
-  let halts = Counter()
   let queries = QueryMetrics()
 
   /// Formats the figures for `/metrics`. `time` is cluster time.
   func text(at time: Int64) -> String {
     funds.withLock { $0 }.text(at: time) + markets.withLock { $0 }.text + queries.text
-      + Metrics.counter("volatility_halts_total", "Volatility halts that have started.", halts)
   }
 }
 

@@ -353,17 +353,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     let old = shared.catalog.withLock { exchange(&$0, with: catalog) }
     streams.publish(events, catalog)
     streams.feed.isCatalogAhead.store(false, ordering: .sequentiallyConsistent)
-    streams.publishStatuses(from: old, to: catalog)
-    reportHalts(in: events, after: old)
-  }
-
-  /// Logs and counts volatility halts, except for the past ones that a node applies while it catches up.
-  private func reportHalts(in events: EventBatch, after catalog: Catalog) {
-    guard shared.servesMarketData.load(ordering: .relaxed) else { return }
-    for change in HaltChange.all(in: events, after: catalog) {
-      if change.isStart { shared.stateMetrics.halts.add() }
-      shared.log.log(level: change.isStart ? .warning : .notice, "\(change.text)")
-    }
+    streams.publishStatuses(since: old, model)
   }
 
   /// Hands the current rows to the snapshot thread, if an operator is comparing history.

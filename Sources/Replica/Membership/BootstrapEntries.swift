@@ -14,6 +14,8 @@ struct BootstrapEntries {
   /// The 32-byte SHA-256 of the genesis.
   let hash: [UInt8]
   private let commands: [[UInt8]]
+  /// The behaviour version that the commands need, apart from the one that sets it.
+  private let needed: UInt32
   var configurationProposedIn = Term.zero
   var genesisProposedIn = Term.zero
   /// When this leader began to wait for the members' handshakes, on the monotonic clock.
@@ -48,15 +50,20 @@ struct BootstrapEntries {
     }
     self.hash = hash
     commands = encoded
+    needed = genesis.reduce(Behaviour.first) {
+      if case .setBehaviour = $1.command { $0 } else { max($0, $1.command.behaviour) }
+    }
   }
 
   /// Whether this node has the full genesis. A node that joined later has only the first command
   /// (the genesis mark), which on its own would create a cluster without a name.
   var isComplete: Bool { commands.count > 1 }
 
-  /// Returns the genesis commands with the behaviour version capped at `newest`.
-  func commands(upTo newest: UInt32) -> [[UInt8]] {
-    commands.map { bytes in
+  /// Returns the genesis commands with the behaviour version capped at `supported`. A command that needs a higher
+  /// version lifts the cap, because every member has read it from its genesis file.
+  func commands(upTo supported: UInt32) -> [[UInt8]] {
+    let newest = max(supported, needed)
+    return commands.map { bytes in
       guard var request = Request(encoded: bytes[...]),
         case .setBehaviour(let set) = request.command,
         set.version > newest

@@ -143,7 +143,9 @@ extension Coordinator {
     // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than the
     // last applied one, so `apply` will reject the request.
     let marker = machine.marker
-    for id in pending.expired(at: marker.stamp) where !retry(attempt: id, isExpired: true, &effects)
+    for id in pending.expired(at: marker.stamp)
+    where !machine.exchange.hasCancelled(deferred: id)
+      && !retry(attempt: id, isExpired: true, &effects)
     {
       // A deferred copy from a browser's retry can have a later deadline.
       let mayExecute = machine.exchange.deadline(ofDeferred: id) ?? .min >= marker.stamp

@@ -207,8 +207,10 @@ public struct StateMachine: ~Copyable {
     }
     let levels = events.levelCount
     exchange.passTime(to: payload.stamp, &events)
-    while let deferred = exchange.takeDeferred(at: payload.stamp) {
-      apply(deferred, at: index, payload.stamp, &events, &outcomes)
+    while let deferred = exchange.takeDeferred(at: payload.stamp, &events) {
+      let start = outcomes.bytes.count
+      exchange.apply(deferred, stamp: payload.stamp, &events, reply: &outcomes.bytes)
+      record(deferred.request.header, false, at: index, payload.stamp, &outcomes, from: start)
     }
     let isPlain = requests.isPlain
     let isNew = marker.genesisHash.isEmpty
@@ -286,11 +288,11 @@ public struct StateMachine: ~Copyable {
       ReplyCodec.pack(.rejected(.exchangeClosed), at: stamp, into: &outcomes.bytes)
     } else if !isPlain, isLate(position) {
       ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
-    } else if exchange.mayDefer, case let deferral = deferral(position, at: index, stamp),
+    } else if exchange.mayDefer, case let deferral = deferral(position, at: index, stamp, &events),
       deferral != .runsNow
     {
-      guard case .rejected(let reason) = deferral else { return }
-      ReplyCodec.pack(.rejected(reason), at: stamp, into: &outcomes.bytes)
+      guard case .answered(let reply) = deferral else { return }
+      ReplyCodec.pack(reply, at: stamp, into: &outcomes.bytes)
     } else {
       exchange.apply(requests, at: position, stamp: stamp, &events, reply: &outcomes.bytes)
       if !isPlain, let mark = requests.genesis(position),
@@ -304,24 +306,11 @@ public struct StateMachine: ~Copyable {
   }
 
   @inline(never)
-  private mutating func deferral(_ position: Int, at index: UInt64, _ stamp: Int64) -> Deferral {
-    exchange.deferIfNeeded(requests[position], index: index, position: position, stamp: stamp)
-  }
-
-  /// Applies a request of an earlier entry. Its deadline still holds, because a node may have reported it as expired.
-  private mutating func apply(
-    _ deferred: DeferredRequest, at index: UInt64, _ stamp: Int64, _ events: inout EventBatch,
-    _ outcomes: inout AppliedOutcomes
-  ) {
-    let (header, start) = (deferred.request.header, outcomes.bytes.count)
-    if stamp > header.deadline {
-      ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
-    } else if deferred.isExpired {
-      ReplyCodec.pack(.rejected(.overtakenByCancel), at: stamp, into: &outcomes.bytes)
-    } else {
-      exchange.apply(inEntry: deferred.request, stamp: stamp, &events, reply: &outcomes.bytes)
-    }
-    record(header, false, at: index, stamp, &outcomes, from: start)
+  private mutating func deferral(
+    _ position: Int, at index: UInt64, _ stamp: Int64, _ events: inout EventBatch
+  ) -> Deferral {
+    exchange.deferIfNeeded(
+      requests[position], index: index, position: position, stamp: stamp, &events)
   }
 
   /// Records the first outcome of a request, whose reply begins at `start`.

@@ -175,9 +175,10 @@ package enum CommandKind: UInt16, CaseIterable {
     switch self {
     // Version 2 adds the symbol rules. Version 3 has the same fields and lists the symbol as halted.
     // Version 4 adds the volatility band and the opening auction, and version 5 the protection.
-    case .addSymbol: 5
-    // Version 2 adds the volatility band.
-    case .setSymbolFilters: 2
+    // Version 6 is version 4 with the slippage limit in place of the band.
+    case .addSymbol: 6
+    // Version 2 adds the volatility band, and version 3 the slippage limit instead.
+    case .setSymbolFilters: 3
     // Version 2 adds order flags, the parent account, the key terms and the session, respectively.
     case .placeOrder, .createAccount, .createKey, .setCountdown: 2
     default: 1

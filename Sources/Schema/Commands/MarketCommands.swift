@@ -72,7 +72,7 @@ public struct AddSymbol: Hashable, Sendable {
   public var isHalted = false
   /// Opens the symbol with a call auction. It is halted until the call begins. Requires `Behaviour.auctions`.
   public var auction: CallPeriod?
-  /// Protects the symbol from its first order on. Requires `Behaviour.protectedStops`.
+  /// Protects the symbol from its first order on. Only logs from below `Behaviour.priceLimits` have it.
   public var protection: MarketProtection?
 
   public init(
@@ -91,11 +91,15 @@ public struct AddSymbol: Hashable, Sendable {
 extension AddSymbol: AdminCommand {
   var privilege: Privilege { .configureMarkets }
   var behaviour: UInt32 {
+    if filters.rules.slippageLimit != 0 { return Behaviour.priceLimits }
     if protection != nil { return Behaviour.protectedStops }
     return usesAuctions
       ? Behaviour.auctions : isHalted ? Behaviour.symbolCorrections : Behaviour.first
   }
-  var layoutVersion: UInt16 { protection != nil ? 5 : usesAuctions ? 4 : isHalted ? 3 : 2 }
+  var layoutVersion: UInt16 {
+    if filters.rules.slippageLimit != 0 { return 6 }
+    return protection != nil ? 5 : usesAuctions ? 4 : isHalted ? 3 : 2
+  }
   private var usesAuctions: Bool { auction != nil || filters.rules.volatilityBand != 0 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
@@ -106,13 +110,18 @@ extension AddSymbol: AdminCommand {
     if c.version >= 2 { add.filters.rules = try c.field(v?.filters.rules) }
     add.isHalted = c.version == 3
     if c.version >= 4 {
-      add.filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
+      if c.version >= 6 {
+        add.filters.rules.slippageLimit = try c.field(v?.filters.rules.slippageLimit)
+        try c.check(add.filters.rules.slippageLimit != 0, "slippage limit")
+      } else {
+        add.filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
+      }
       let flags = try c.flags(v?.isHalted, v?.auction != nil)
       add.isHalted = flags[0]
       if flags[1] { add.auction = try c.field(v?.auction) as CallPeriod }
       try c.check(add.usesAuctions || c.version > 4, "symbol auction")
     }
-    if c.version >= 5 { add.protection = try c.field(v?.protection) as MarketProtection }
+    if c.version == 5 { add.protection = try c.field(v?.protection) as MarketProtection }
     return add
   }
 
@@ -170,16 +179,23 @@ public struct SetSymbolFilters: Hashable, Sendable {
 
 extension SetSymbolFilters: AdminCommand {
   var privilege: Privilege { .configureMarkets }
-  var behaviour: UInt32 { layoutVersion == 1 ? Behaviour.first : Behaviour.auctions }
-  var layoutVersion: UInt16 { filters.rules.volatilityBand == 0 ? 1 : 2 }
+  var behaviour: UInt32 {
+    [Behaviour.first, Behaviour.auctions, Behaviour.priceLimits][Int(layoutVersion) - 1]
+  }
+  var layoutVersion: UInt16 {
+    filters.rules.slippageLimit != 0 ? 3 : filters.rules.volatilityBand != 0 ? 2 : 1
+  }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var set = try Self(symbol: c.field(v?.symbol), filters: c.field(v?.filters))
     set.filters.rules = try c.field(v?.filters.rules)
-    if c.version >= 2 {
+    if c.version == 2 {
       set.filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
-      try c.check(set.filters.rules.volatilityBand != 0, "volatility band")
     }
+    if c.version >= 3 {
+      set.filters.rules.slippageLimit = try c.field(v?.filters.rules.slippageLimit)
+    }
+    try c.check(set.layoutVersion == c.version, "symbol filters")
     return set
   }
 

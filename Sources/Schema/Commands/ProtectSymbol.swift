@@ -1,6 +1,7 @@
-// ProtectSymbol: the command that turns on a market's protection against crashes and manipulation in one step.
+// ProtectSymbol: the command that gave a market a volatility band below `Behaviour.priceLimits`. Only stored logs
+// and nodes of the previous release contain it.
 //
-// Not here: the default values (Admin), execution (Engine's Exchange+Settings).
+// Not here: execution (Engine/Bands).
 
 import Wire
 

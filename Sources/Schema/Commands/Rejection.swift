@@ -78,7 +78,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case featureRefused = 153
 
   // Auctions and delistings
-  /// A call accepts only LIMIT GTC orders without a peg, stop orders, cancels and amendments.
+  /// A call accepts only orders that can wait for its end, and none with a peg.
   case auctionOrderRefused = 260
   /// The call, or the account's share of it, has its maximum number of orders.
   case auctionFull = 261

@@ -305,11 +305,13 @@ extension ReplyCodec {
   }
 
   /// Appends the start of a batch's reply. The reply to each item must follow.
-  package static func pack(headOf batch: BatchOrders, into bytes: inout PackedBytes) {
+  package static func pack(
+    headOf batch: BatchOrders, listsOrders: Bool, into bytes: inout PackedBytes
+  ) {
     bytes.pack(atMost: 3) {
       $0.u8(Tag.batch.rawValue)
       $0.u8(UInt8(batch.count - batch.orders.count))
-      $0.u8(UInt8(batch.orders.count))
+      $0.u8(listsOrders ? UInt8(batch.orders.count) : 0)
     }
   }
 

@@ -36,7 +36,8 @@ extension EventCodec {
     case .settingsChanged(let settings): w.tagged(Kind.settings, settings)
     case .assetAdded(let asset): w.tagged(Kind.asset, asset)
     case .symbolChanged(let symbol):
-      w.tagged(symbol.usesAuctions ? Kind.scheduledSymbol : .symbol, symbol)
+      let kinds: [Kind] = [.symbol, .scheduledSymbol, .limitedSymbol]
+      w.tagged(kinds[Int(symbol.layoutVersion) - 1], symbol)
     case .accountChanged(let account): w.tagged(Kind.account, account)
     case .keyChanged(let key): w.tagged(Kind.key, key)
     case .customerChanged(let change): w.tagged(Kind.customer, change)
@@ -68,6 +69,7 @@ extension EventCodec {
     case .asset: return .assetAdded(try r.read())
     case .symbol: return .symbolChanged(try r.read())
     case .scheduledSymbol: return .symbolChanged(try .decode(&r, version: 2))
+    case .limitedSymbol: return .symbolChanged(try .decode(&r, version: 3))
     case .account: return .accountChanged(try r.read())
     case .customer: return .customerChanged(try r.read())
     case .restored: return .restored(try r.read())
@@ -147,7 +149,7 @@ extension AssetInfo: Record {
 }
 
 extension SymbolInfo: Record {
-  var layoutVersion: UInt16 { usesAuctions ? 2 : 1 }
+  var layoutVersion: UInt16 { hasSlippageLimit ? 3 : usesAuctions ? 2 : 1 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var info = try Self(
@@ -159,7 +161,8 @@ extension SymbolInfo: Record {
     info.takerRate = try c.field(v?.takerRate)
     info.selfTrade = try c.field(v?.selfTrade)
     info.offersDiscount = try c.field(v?.offersDiscount)
-    if c.version >= 2 { try info.auctionLayout(v, &c) }
+    if c.version == 2 { try info.auctionLayout(v, &c) }
+    if c.version >= 3 { try info.slippageLayout(v, &c) }
     try c.check(info.status != .auction || info.schedule.auction != nil, "symbol status")
     return info
   }

@@ -40,6 +40,8 @@ public enum EventCodec {
     case scheduledSymbol = 32
     case customer = 33
     case restored = 34
+    /// A symbol with the slippage limit of `Behaviour.priceLimits`.
+    case limitedSymbol = 35
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

@@ -17,9 +17,9 @@ extension PlaceOrder {
   package func check(status: SymbolStatus, behaviour: UInt32) throws(Rejection) {
     if status == .trading { return }
     if status == .auction, type.waitsForPrice, behaviour >= Behaviour.protectedStops { return }
-    guard status == .auction, type == .limit, timeInForce == .gtc, conditional.peg == .none else {
-      throw status.orderRejection
-    }
+    guard status == .auction, mayRest, conditional.peg == .none,
+      type == .limit || type == .limitMaker && behaviour >= Behaviour.priceLimits
+    else { throw status.orderRejection }
   }
 
   /// The features that must be enabled for this order.
@@ -47,16 +47,16 @@ extension PlaceOrder {
   /// Rejects an iceberg whose slices would lose more than 0.2 % to rounding. Call it after the symbol's filters.
   @inlinable @inline(__always)
   package func checkSlice(baseUnit: Int64, behaviour: UInt32) throws(Rejection) {
-    if conditional.icebergQuantity > 0, behaviour >= Behaviour.fairRounding,
-      hasLossySlices(baseUnit)
-    {
+    if conditional.icebergQuantity > 0, hasLossySlices(baseUnit, behaviour) {
       throw .icebergSliceTooSmall
     }
   }
 
-  @usableFromInline func hasLossySlices(_ baseUnit: Int64) -> Bool {
+  @usableFromInline func hasLossySlices(_ baseUnit: Int64, _ behaviour: UInt32) -> Bool {
     conditional.peg == .none && conditional.icebergQuantity < quantity
-      && Amounts.isLossy(price, times: conditional.icebergQuantity, over: baseUnit)
+      && Amounts.isLossy(
+        slice: conditional.icebergQuantity, at: price, side, baseUnit: baseUnit,
+        behaviour: behaviour)
   }
 
   /// Returns the order's value in quote units, or `nil` if it is unknown or overflows.

@@ -91,12 +91,12 @@ public enum EngineRows {
   /// Reads an open order. Throws if the value does not match the key.
   public static func decodeOpenOrder(key: [UInt8], value: [UInt8]) throws(WireError) -> OrderView {
     try openOrder(key: key, value: value) { version, reader throws(WireError) in
-      _ = try reader.raw(version == 1 ? 8 : 42)
+      _ = try reader.raw((version % 2 == 1 ? 8 : 42) + (version > 2 ? 12 : 0))
     }
   }
 
   /// Reads an open order. `head` receives the row version and reads the engine-private prefix: the
-  /// queue priority and, from version 2 on, the conditional state.
+  /// queue priority, in versions 2 and 4 the conditional state, and from version 3 on the rounding fractions.
   package static func openOrder(
     key: [UInt8], value: [UInt8], head: (UInt8, inout ByteReader) throws(WireError) -> Void
   ) throws(WireError) -> OrderView {
@@ -107,7 +107,7 @@ public enum EngineRows {
     let id = OrderID(try k.i64())
     try k.finish()
     var v = ByteReader(value)
-    try head(try v.rowVersion(upTo: 2), &v)
+    try head(try v.rowVersion(upTo: 4), &v)
     let view = try OrderViewCodec.decode(&v)
     try v.finish()
     guard view.account == account, view.symbol == symbol, view.id == id else {

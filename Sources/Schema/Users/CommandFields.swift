@@ -289,6 +289,7 @@ package struct CommandFields {
       ("marketStepSize", filters.marketStepSize, base), ("minNotional", filters.minNotional, quote),
       ("maxNotional", filters.maxNotional, quote), ("maxPosition", rules.maxPosition, base),
       ("volatilityBand", Int64(rules.volatilityBand), 4),
+      ("slippageLimit", Int64(rules.slippageLimit), 4),
     ]
     for (name, units, scale) in amounts where units != 0 { add(name, units, scale: scale) }
     add("applyMinToMarket", filters.applyMinToMarket)

@@ -12,7 +12,7 @@ package protocol CurrentValues: ~Copyable {
   func currentAsset(_ id: AssetID) -> AssetInfo?
   func currentSymbol(_ id: SymbolID) -> SymbolInfo?
   /// Returns the anchor price of a protected symbol, or 0.
-  func currentAnchor(_ id: SymbolID) throws -> Int64
+  func currentAnchor(_ id: SymbolID) -> Int64
   func currentAccount(_ id: AccountID) -> AccountInfo?
   func currentUser(_ id: UserID) -> User?
   func currentNetworks() -> [Network]
@@ -49,7 +49,7 @@ extension CurrentValues where Self: ~Copyable {
       return .setSymbolFilters(set)
     case .protectSymbol(var set):
       guard let old = currentSymbol(set.symbol) else { return nil }
-      let anchor = set.protection.anchor == 0 ? 0 : try currentAnchor(set.symbol)
+      let anchor = set.protection.anchor == 0 ? 0 : currentAnchor(set.symbol)
       set.protection = MarketProtection(of: old, anchor: anchor)
       return .protectSymbol(set)
     case .setSelfTradeRules(var set):

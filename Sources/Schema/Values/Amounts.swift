@@ -1,7 +1,7 @@
 // Amounts: all multiplication, division and rounding of amounts.
 //
-// Invariants: products use 128 bits, and non-negative inputs never trap. Results round down, except
-// for holds, which round up so that they always cover the amount due.
+// Invariants: products use 128 bits, and non-negative inputs never trap. Results round down, unless
+// the caller asks otherwise.
 // Not here: settlement (Ledger, Exchange+Matching).
 
 /// Exact integer arithmetic on amounts.
@@ -61,13 +61,24 @@ public enum Amounts {
     return (Int64(quotient), remainder == 0)
   }
 
-  /// The quote amount from which rounding down loses at most 0.2 %.
+  /// The quote amount from which rounding costs at most 0.2 %.
   @inlinable package static var fairQuoteMin: Int64 { 500 }
 
-  /// Returns whether rounding `a * b / divisor` down loses more than 0.2 % of it. No argument may be negative.
-  package static func isLossy(_ a: Int64, times b: Int64, over divisor: Int64) -> Bool {
-    let product = Int128(a) * Int128(b)
-    return product % Int128(divisor) * Int128(fairQuoteMin) > product
+  /// Returns whether rounding the non-negative `a * b / divisor` down or `up` changes it by more than 0.2 %.
+  package static func isLossy(_ a: Int64, times b: Int64, over divisor: Int64, up: Bool) -> Bool {
+    let (product, divisor) = (Int128(a) * Int128(b), Int128(divisor))
+    let rest = product % divisor
+    return (up && rest > 0 ? divisor - rest : rest) * Int128(fairQuoteMin) > product
+  }
+
+  /// Returns whether the slice of an iceberg on `side` could be lossy. A SELL slice usually rounds up, but down if its
+  /// buyer is short of funds.
+  package static func isLossy(
+    slice: Int64, at price: Int64, _ side: Side, baseUnit: Int64, behaviour: UInt32
+  ) -> Bool {
+    behaviour >= Behaviour.fairRounding && isLossy(price, times: slice, over: baseUnit, up: false)
+      || behaviour >= Behaviour.takerRounding && side == .sell
+        && isLossy(price, times: slice, over: baseUnit, up: true)
   }
 
   /// Returns the sum of two non-negative amounts, or `Int64.max` if it is larger.
@@ -78,20 +89,6 @@ public enum Amounts {
   package static func rounded(_ value: Int64, upTo size: Int64) -> Int64 {
     let below = value - value % size
     return below == value || below > .max - size ? below : below + size
-  }
-
-  /// Returns the commission on `amount`, converted to an asset that costs `price` per `unit` units.
-  ///
-  /// The result is `amount * rate * unit / (rateUnit * price)`, rounded down, or `nil` if it
-  /// exceeds `Int64.max`. Intermediate values cannot overflow for arguments within their bounds.
-  public static func commission(
-    on amount: Int64, rate: Int64, unit: Int64, price: Int64
-  ) -> Int64? {
-    guard amount >= 0, amount <= amountMax, rate >= 0, rate <= rateMax, unit > 0,
-      unit <= rateUnit, price > 0
-    else { return nil }
-    let dividend = UInt128(UInt64(amount)) * UInt128(UInt64(rate)) * UInt128(UInt64(unit))
-    return Int64(exactly: dividend / (UInt128(UInt64(rateUnit)) * UInt128(UInt64(price))))
   }
 
   /// Returns the maker's share of a `commission` that the taker paid at `takerRate`: `commission *
@@ -108,5 +105,20 @@ public enum Amounts {
       preconditionFailure("the commission amount or rate is out of range")
     }
     return fee
+  }
+
+  /// Returns what a further commission adds to an order's total, if that total is rounded up or down.
+  ///
+  /// - Parameters:
+  ///   - exact: the commission, in `rateUnit`ths of a unit.
+  ///   - fraction: the part of a unit by which the order's exact total exceeds a whole number. It is updated.
+  @inlinable @inline(__always)
+  package static func commission(exact: Int128, after fraction: inout UInt32, up: Bool) -> Int64 {
+    let (sum, unit) = (exact + Int128(fraction), rateUnit)
+    // A division of 128 bits is a slow library call.
+    let whole = Int64(exactly: sum).map { $0 / unit } ?? Int64(sum / Int128(unit))
+    let old = fraction
+    fraction = UInt32(truncatingIfNeeded: sum - Int128(whole) * Int128(unit))
+    return up ? whole + (fraction > 0 ? 1 : 0) - (old > 0 ? 1 : 0) : whole
   }
 }

@@ -177,7 +177,7 @@ public struct SymbolInfo: Hashable, Sendable {
     self.offersDiscount = offersDiscount
   }
 
-  /// The running call, if the volatility band has started it.
+  /// The running call, if a volatility band has started it below `Behaviour.priceLimits`.
   package var volatilityHalt: CallAuction? {
     status == .auction && schedule.auction?.cause != .operator ? schedule.auction : nil
   }
@@ -185,8 +185,18 @@ public struct SymbolInfo: Hashable, Sendable {
 
 extension SymbolInfo: RowRecord {
   var rowID: SymbolID { id }
-  var rowVersion: UInt8 { usesAuctions ? 5 : offersDiscount ? 4 : 3 }
-  static var newestRowVersion: UInt8 { 5 }
+  var rowVersion: UInt8 { hasSlippageLimit ? 6 : usesAuctions ? 5 : offersDiscount ? 4 : 3 }
+  static var newestRowVersion: UInt8 { 6 }
+
+  /// Whether the symbol needs the layouts of `Behaviour.priceLimits`.
+  var hasSlippageLimit: Bool { filters.rules.slippageLimit != 0 }
+
+  /// Encodes or decodes the slippage limit, which takes the place of the volatility band, and the schedule.
+  mutating func slippageLayout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) {
+    filters.rules.slippageLimit = try c.field(v?.filters.rules.slippageLimit)
+    schedule = try c.field(v?.schedule)
+    try c.check(hasSlippageLimit, "slippage limit")
+  }
 
   /// Whether the symbol needs the layouts of `Behaviour.auctions`.
   var usesAuctions: Bool { schedule != MarketSchedule() || filters.rules.volatilityBand != 0 }
@@ -210,7 +220,8 @@ extension SymbolInfo: RowRecord {
       info.offersDiscount = try c.field(v?.offersDiscount)
       try c.check(info.offersDiscount || c.version > 4, "symbol discount")
     }
-    if c.version >= 5 { try info.auctionLayout(v, &c) }
+    if c.version == 5 { try info.auctionLayout(v, &c) }
+    if c.version >= 6 { try info.slippageLayout(v, &c) }
     try c.check(info.status != .auction || info.schedule.auction != nil, "symbol status")
     return info
   }

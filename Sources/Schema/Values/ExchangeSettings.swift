@@ -235,6 +235,16 @@ public enum Behaviour {
   /// Deposits whose wait has ended are credited within the budget of work.
   @inlinable public static var sweptDeposits: UInt32 { 24 }
 
+  /// A slippage limit bounds every stop-market and market order, a mark delays distant stops, and no order halts a
+  /// market. A call accepts post-only orders and cancel-replace.
+  @inlinable public static var priceLimits: UInt32 { 24 }
+
+  /// The cancels of a request run before its orders wait, and a new stop waits behind waiting takers.
+  @inlinable public static var earlyCancels: UInt32 { 24 }
+
+  /// Amounts round against the taker, and commission rounds up on an order's running total.
+  @inlinable public static var takerRounding: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -29,7 +29,7 @@ public struct OrderView: Hashable, Sendable {
   /// Executed base quantity.
   public var executed: Int64
   /// Executed quote quantity (Binance's `cummulativeQuoteQty`). It stops at `Int64.max`, which a SELL order can
-  /// reach by trading far above its limit in auctions or at the edge of a volatility band.
+  /// reach by trading far above its limit in auctions.
   public var executedQuote: Int64
   /// The timestamp of the entry that created the order.
   public var createdAt: Int64

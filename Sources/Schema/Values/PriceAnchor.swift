@@ -1,7 +1,8 @@
 // PriceAnchor: the price that a protected market's bands surround, and the observations that move it.
 //
-// A market is protected if it has a volatility band. Its row exists from `Behaviour.protectedStops` on.
-// Not here: the rules that move the anchor (Engine's Exchange+Anchors), the end of a call (Engine/Auctions).
+// A market is protected if it has a volatility band. Its row exists from `Behaviour.protectedStops` until
+// `Behaviour.priceLimits`.
+// Not here: the rules that move the anchor (Engine/Bands), the end of a call (Engine/Auctions).
 
 import Wire
 

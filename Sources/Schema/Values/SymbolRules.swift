@@ -125,14 +125,21 @@ public struct SymbolRules: Hashable, Sendable {
   public var maxPosition: Int64 = 0
   /// TRAILING_DELTA: the allowed range of a trailing stop's delta.
   public var trailing = TrailingBounds.none
-  /// The distance from the anchor, in basis points, beyond which a fill starts a volatility halt instead.
-  /// It requires `Behaviour.auctions`, so each enclosing layout stores it separately.
+  /// The distance in basis points that a market order may trade from the mark, and a stop-market order from its
+  /// trigger price. A symbol has one exactly from `Behaviour.priceLimits` on. In a command, 0 keeps the symbol's limit
+  /// or gives it the standard one. Each enclosing layout stores it separately.
+  public var slippageLimit: UInt32 = 0
+  /// Below `Behaviour.priceLimits`, the distance in basis points beyond which a fill starts a volatility halt instead.
+  /// Each enclosing layout stores it separately.
   public var volatilityBand: UInt32 = 0
 
   public init() {}
 
   /// All rules disabled.
   public static let none = SymbolRules()
+
+  package static let standardSlippageLimit: UInt32 = 1_000
+  package static let slippageLimits: ClosedRange<UInt32> = 10...5_000
 
   /// The maximum number of parts of an iceberg order on any symbol. It bounds the trades that one order can cause.
   package static let icebergPartsMax: UInt32 = 100
@@ -146,6 +153,7 @@ public struct SymbolRules: Hashable, Sendable {
     [percentPrice, percentPriceBid, percentPriceAsk, executionBid, executionAsk].allSatisfy {
       $0.isValid
     } && trailing.isValid && maxPosition >= 0 && isBandValid
+      && (slippageLimit == 0 || Self.slippageLimits.contains(slippageLimit) && volatilityBand == 0)
   }
 
   /// Whether the volatility band is off, or below 100 % and narrower than the execution range.
@@ -156,6 +164,13 @@ public struct SymbolRules: Hashable, Sendable {
     return [executionBid, executionAsk].allSatisfy {
       ($0.up == 0 || $0.up > band.up) && $0.down < band.down
     }
+  }
+
+  /// Whether a rule other than the slippage limit is enabled.
+  package var hasOptionalRules: Bool {
+    var others = self
+    others.slippageLimit = 0
+    return others != .none
   }
 
   /// Returns the execution range of a taker on `side`.

@@ -47,12 +47,14 @@ struct Oracle: ~Copyable {
     events.begin(index: entry.index.value, stamp: stamp)
     exchange.passTime(to: stamp, &events)
     geneses += payload.requests.count { if case .genesis = $0.command { true } else { false } }
-    while let waiting = exchange.takeDeferred(at: stamp) {
+    while let waiting = exchange.takeDeferred(at: stamp, &events) {
       let request = waiting.request
       if deferred[request.header.requestID]?.term != entry.term { deferralOutlivedLeader = true }
-      finish(
-        request, unless: timeError(request) ?? (waiting.isExpired ? .overtakenByCancel : nil), entry
-      )
+      let reply = exchange.apply(waiting, stamp: stamp, &events)
+      if let error = timeError(request), !waiting.hasCancelled, reply != .rejected(error) {
+        problems.append("a waiting request ran after its deadline at \(entry.id)")
+      }
+      finish(request, with: reply, entry)
     }
     for (position, request) in payload.requests.enumerated() { take(request, position, entry) }
     let behaviour = exchange.settings.behaviour
@@ -79,13 +81,14 @@ struct Oracle: ~Copyable {
   private mutating func take(_ request: Request, _ position: Int, _ entry: Entry) {
     let id = request.header.requestID
     guard executed[id] == nil, deferred[id] == nil else { return }
-    if let error = timeError(request) { return finish(request, unless: error, entry) }
+    if let error = timeError(request) { return finish(request, with: .rejected(error), entry) }
     switch exchange.deferIfNeeded(
-      request, index: entry.index.value, position: position, stamp: stamp)
+      request, index: entry.index.value, position: position, stamp: stamp, &events)
     {
-    case .runsNow: finish(request, unless: nil, entry)
+    case .runsNow:
+      finish(request, with: exchange.apply(inEntry: request, stamp: stamp, &events), entry)
     case .waits: deferred[id] = entry.id
-    case .rejected(let reason): finish(request, unless: reason, entry)
+    case .answered(let reply): finish(request, with: reply, entry)
     }
   }
 
@@ -94,8 +97,8 @@ struct Oracle: ~Copyable {
     return stamp > request.header.deadline ? .deadlinePassed : nil
   }
 
-  private mutating func finish(_ request: Request, unless error: Rejection?, _ entry: Entry) {
-    let reply = error.map(Reply.rejected) ?? execute(request)
+  private mutating func finish(_ request: Request, with reply: Reply, _ entry: Entry) {
+    checkClientIDs(reply)
     checkCall(request.command, reply, entry.id.term)
     let observed = Checker.ObservedReply(reply: reply, index: entry.index.value, stamp: stamp)
     if executed.updateValue(observed, forKey: request.header.requestID) != nil {
@@ -103,8 +106,7 @@ struct Oracle: ~Copyable {
     }
   }
 
-  private mutating func execute(_ request: Request) -> Reply {
-    let reply = exchange.apply(inEntry: request, stamp: stamp, &events)
+  private mutating func checkClientIDs(_ reply: Reply) {
     var items = [reply]
     if case .batch(_, let orders) = reply { items = orders }
     for case .placed(let placed) in items {
@@ -114,7 +116,6 @@ struct Oracle: ~Copyable {
         problems.append("client order id \(order.clientOrderID.string) was accepted twice")
       }
     }
-    return reply
   }
 
   /// Returns the state hash of the exchange's rows.

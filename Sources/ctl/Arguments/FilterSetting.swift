@@ -26,12 +26,8 @@ struct FilterSetting {
     guard !areCounts || value.allSatisfy({ UInt32($0) != nil }) else {
       throw ValidationError("'\(text)': expected a non-negative integer")
     }
-    guard parts[0] != "anchorPrice" else {
-      throw ValidationError(
-        "anchorPrice is not a filter; run 'exctl symbol protect NAME --price \(parts[1])'")
-    }
     name = parts[0]
-    self.value = name == "volatilityBand" ? [(try? Rate(parts[1]).fraction) ?? parts[1]] : value
+    self.value = name == "slippageLimit" ? [(try? Rate(parts[1]).fraction) ?? parts[1]] : value
   }
 
   /// The value, if it is an amount of the base asset.

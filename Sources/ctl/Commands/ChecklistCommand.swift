@@ -11,7 +11,7 @@ struct ChecklistCommand: ParsableCommand {
     abstract: "List what is still open before going live, and how to settle it.",
     discussion: """
       Checks backups and their restore test, operator logins, TLS and proxies, mail, sign-up, networks, \
-      allowances, connectors, the protection and quotes of markets, and the open steps of a restore. Exits with 1 \
+      allowances, connectors, the quotes of markets, and the open steps of a restore. Exits with 1 \
       while an item would endanger customers.
       """)
   @OptionGroup var cluster: ClusterOptions

@@ -78,9 +78,9 @@ extension AssetCommand {
 struct SymbolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "symbol",
-    abstract: "Add, protect, configure, halt, resume and delist symbols (trading pairs).",
+    abstract: "Add, configure, halt, resume and delist symbols (trading pairs).",
     subcommands: [
-      Add.self, Protect.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self,
+      Add.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self,
       Status.self,
       Auction.self, Delist.self,
       Filters.self, SelfTrade.self, Commission.self, Discount.self,
@@ -92,7 +92,7 @@ struct SymbolCommand: ParsableCommand {
       abstract: "Add a symbol. Trading starts immediately unless you pass --halted or --auction.",
       discussion: """
         Amounts are decimal numbers, and 0 disables a limit. 'exctl symbol filters' can \
-        change them later. A new symbol is not protected until you run 'exctl symbol protect'.
+        change them later.
         """)
     @Argument(help: "The symbol name, usually base plus quote, for example BTCUSDT.") var name:
       String
@@ -157,10 +157,6 @@ struct SymbolCommand: ParsableCommand {
             $0.field("at", optional: at)
           }
         })
-      guard !halted else { return }
-      printError(
-        "exctl: warning: \(name) is not protected, so stop orders and market orders can trade at any price; "
-          + "run 'exctl symbol protect \(name) --price PRICE'\n")
     }
   }
 
@@ -171,14 +167,13 @@ struct SymbolCommand: ParsableCommand {
     func run() throws {
       try cluster.show(.get("symbols")) { response in
         var table = Table(
-          "ID", "NAME", "STATUS", "TICK", "STEP", "MIN NOTIONAL", "MAKER FEE", "TAKER FEE", "BAND",
-          "ANCHOR")
+          "ID", "NAME", "STATUS", "TICK", "STEP", "MIN NOTIONAL", "MAKER FEE", "TAKER FEE",
+          "SLIPPAGE LIMIT")
         for symbol in response["symbols"]?.elements ?? [] {
           table.add(
             symbol.cell("symbolId"), symbol.cell("name"), symbol.cell("status"),
             symbol.cell("tickSize"), symbol.cell("stepSize"), symbol.cell("minNotional"),
-            symbol.cell("makerFee"), symbol.cell("takerFee"), symbol.cell("volatilityBand"),
-            symbol.cell("anchorPrice"))
+            symbol.cell("makerFee"), symbol.cell("takerFee"), symbol.cell("slippageLimit"))
         }
         return table.text
       }

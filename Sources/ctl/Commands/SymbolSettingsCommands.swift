@@ -35,30 +35,6 @@ extension SymbolCommand {
     }
   }
 
-  struct Protect: ParsableCommand {
-    static let configuration = CommandConfiguration(
-      commandName: "protect",
-      abstract: "Protect a market against crashes and manipulation, or move its anchor price.",
-      discussion: """
-        Sets the anchor price, a volatility band of 5% around it, the default self-trade prevention mode \
-        EXPIRE_MAKER, and limits of 25 stop orders, 10 icebergs and 25 order lists per account. A band, mode or \
-        limit that the market already has is kept.
-        """)
-    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
-    @Option(
-      help:
-        "The current market price, which becomes the anchor. Default: the existing anchor, or else the reference price."
-    )
-    var price: String?
-    @OptionGroup var cluster: ClusterOptions
-
-    func run() throws {
-      try cluster.confirm(quote: [price], on: name)
-      try cluster.show(
-        .post("symbols/\(try pathPart(name))/protect") { $0.field("price", optional: price) })
-    }
-  }
-
   struct Filters: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "filters",
@@ -81,8 +57,8 @@ extension SymbolCommand {
 
         trailingDelta has the form MINABOVE:MAXABOVE:MINBELOW:MAXBELOW.
 
-        volatilityBand is a fraction of the anchor price, such as 0.05 or 5%. With it, the price bands \
-        surround the anchor too. See 'exctl symbol protect'.
+        slippageLimit is how far a market order may trade from the market's price, and a stop-market order \
+        from its trigger price. It is 0.1% to 50%, by default 10%, and cannot be disabled.
 
         While orders are open, a new tickSize or stepSize must divide the old one. \
         averagePriceMinutes cannot change.

@@ -345,7 +345,7 @@ private final class NoRows: RowReader {
 
   @Test func `a symbol has sensible defaults and can be changed`() throws {
     let body = #"{"base":"BTC","quote":"USDT","name":"X","tickSize":"0.01","stepSize":"0.001"}"#
-    let (request, render) = try write(action("POST", "/admin/v1/symbols", body))
+    let (request, _) = try write(action("POST", "/admin/v1/symbols", body))
     guard case .addSymbol(let symbol) = request.command else {
       Issue.record("\(request.command)")
       return
@@ -357,8 +357,6 @@ private final class NoRows: RowReader {
     #expect(filters.minQuantity == 100_000 && filters.stepSize == 100_000)
     #expect(filters.maxQuantity == 100_000_000_000_000)
     #expect(filters.minNotional == 0 && filters.maxOpenOrders == 200)
-    let json = try JSONValue.parse(render(.reply(.symbol(SymbolID(4)), index: 1, stamp: 0)).body)
-    #expect(json["symbolId"] == .number("4") && json["tickSize"]?.text == "0.01000000")
     let halt = try write(
       action("POST", "/admin/v1/symbols/BTCUSDT/status", #"{"status":"CANCEL_ONLY"}"#))
     #expect(

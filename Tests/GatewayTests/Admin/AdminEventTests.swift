@@ -34,7 +34,8 @@ import Testing
     let venue = try Venue()
     for side in ["SELL", "BUY"] {
       let order = "symbol=BTCUSDT&quantity=1&price=60000&timeInForce=GTC&type=LIMIT&side=\(side)"
-      #expect(venue.send("POST", "/api/v3/order", order).status == 200)
+      let key = side == "BUY" ? Venue.bobKey : RESTFixture.apiKey
+      #expect(venue.send("POST", "/api/v3/order", order, key: key).status == 200)
     }
     let whole = Self.lines(try Self.call(venue, "limit=5000"))
     var all: [String] = []

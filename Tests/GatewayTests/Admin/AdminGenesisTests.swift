@@ -79,7 +79,7 @@ import Wire
     ),
     (
       #"{"clusterId":"a","assets":[{"name":"B"},{"name":"C"}],"symbols":[{"base":"B","quote":"C","tickSize":"1","stepSize":"1","protect":{"price":"1"}}]}"#,
-      "symbols[0].protect cannot be set in a genesis; remove it, and run 'exctl symbol protect BC"
+      "unknown field symbols[0].protect"
     ),
     (
       #"{"clusterId":"a","assets":[{"name":"B"},{"name":"C"}],"symbols":[{"base":"B","quote":"C","tickSize":"1","stepSize":"1","minPrice":"3","maxPrice":"2"}]}"#,

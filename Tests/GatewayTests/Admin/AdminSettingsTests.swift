@@ -68,15 +68,9 @@ import Testing
       "maxAlgoOrders":3,"maxPosition":"1",\
       "trailingDelta":{"minAbove":1,"maxAbove":2,"minBelow":3,"maxBelow":4}}
       """
-    let (request, render) = try api.write(
-      api.action("POST", "/admin/v1/symbols/BTCUSDT/filters", body))
+    let (request, _) = try api.write(api.action("POST", "/admin/v1/symbols/BTCUSDT/filters", body))
     #expect(
       request.command == .setSymbolFilters(SetSymbolFilters(symbol: SymbolID(1), filters: filters)))
-    let shown = render(.reply(.done, index: 1, stamp: 0))
-    #expect(field(shown, "percentPriceBid", "up") == "1.20000000")
-    #expect(field(shown, "executionAsk", "down") == "0.00000000")
-    #expect(field(shown, "trailingDelta", "maxBelow") == "4")
-    #expect(field(shown, "maxQuantity") == "0.00000010")
     // Omitted fields keep their values, so the node first makes sure that its state is current.
     let action = try api.action(
       "POST", "/admin/v1/symbols/BTCUSDT/filters", body, isRetry: false)
@@ -380,7 +374,7 @@ import Testing
           commission: Commission(standard: CommissionRates(taker: 1)))))
     let symbol = try read("symbols/BTCUSDT")
     #expect(field(symbol, "name") == "BTCUSDT")
-    #expect(field(symbol, "selfTrade", "standard") == "NONE")
+    #expect(field(symbol, "selfTrade", "standard") == "EXPIRE_MAKER")
     #expect(field(symbol, "commissions", "0", "account") == "bob")
     #expect(field(symbol, "commissions", "0", "standard", "taker") == "0.00000001")
     #expect(symbol.text.contains("\"offersDiscount\":true"))

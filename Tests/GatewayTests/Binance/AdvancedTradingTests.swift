@@ -186,7 +186,7 @@ import Testing
         + "\"executedQty\":\"0.00000000\",\"preventedQty\":\"0.00000000\","
         + "\"quoteOrderQty\":\"0.00000000\",\"cumulativeQuoteQty\":\"0.00000000\","
         + "\"status\":\"NEW\",\"timeInForce\":\"GTC\",\"type\":\"LIMIT\",\"side\":\"SELL\","
-        + "\"workingTime\":1499827319600,\"selfTradePreventionMode\":\"NONE\"}}")
+        + "\"workingTime\":1499827319600,\"selfTradePreventionMode\":\"EXPIRE_MAKER\"}}")
     #expect(amended.weight == 4)
     #expect(
       venue.send("GET", "/api/v3/order/amendments", "symbol=BTCUSDT&orderId=1").text

@@ -160,7 +160,8 @@ import Testing
     try venue.administer(.setDiscount(.none))
     let order = venue.action(
       "POST", "/api/v3/order",
-      "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.2&newOrderRespType=FULL")
+      "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=IOC&price=60000&quantity=0.2&newOrderRespType=FULL"
+    )
     try venue.administer(.setDiscount(discount))
     let taken = venue.finish(order)
     #expect(field(taken, "fills", "0", "commission") == "0.04500000")
@@ -177,7 +178,8 @@ import Testing
     // 0.03 BNB.
     let taken = venue.send(
       "POST", "/api/v3/order",
-      "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.2&newOrderRespType=FULL")
+      "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=IOC&price=60000&quantity=0.2&newOrderRespType=FULL"
+    )
     #expect(field(taken, "fills", "0", "commission") == "0.04500000")
     #expect(field(taken, "fills", "0", "commissionAsset") == "BNB")
     let trades = venue.send("GET", "/api/v3/myTrades", "symbol=BTCUSDT")

@@ -55,7 +55,8 @@ import Wire
     let rest = step(venue.model)
     #expect(venue.send("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7").status == 200)
     _ = venue.send(
-      "POST", "/api/v3/order", "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.0015",
+      "POST", "/api/v3/order",
+      "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=IOC&price=20000&quantity=0.0015",
       key: Venue.bobKey)
     place(1)
     let (stepped, later) = (venue.finish(rest), venue.send("GET", "/api/v3/openOrders"))

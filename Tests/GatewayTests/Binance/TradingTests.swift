@@ -34,6 +34,7 @@ import Wire
     let venue = try Venue()
     let all = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=10&price=60000"
     _ = venue.send("POST", "/api/v3/order", all)
+    venue.quote(.buy, at: 59_000)
     let buy = "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=10"
     #expect(
       field(venue.send("POST", "/api/v3/order", buy, key: Venue.bobKey), "status") == "FILLED")

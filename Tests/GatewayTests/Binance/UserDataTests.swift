@@ -44,6 +44,7 @@ import Testing
   @Test func `a MARKET order is NEW, trades, expires, and one position follows`() throws {
     let venue = try Venue()
     #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=SELL").status == 200)
+    venue.quote(.buy, at: 59_000)
     let skipped = venue.runs.count
     let taken = venue.send(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2&newClientOrderId=m",
@@ -102,6 +103,7 @@ import Testing
   ) throws {
     let venue = try Venue(version: version)
     for _ in 0..<2 { _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL") }
+    venue.quote(.buy, at: 59_000)
     let skipped = venue.runs.count
     _ = venue.send(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quoteOrderQty=90000",
@@ -121,7 +123,9 @@ import Testing
   ) throws {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL", key: Venue.bobKey)
-    _ = venue.send("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.1")
+    _ = venue.send(
+      "POST", "/api/v3/order",
+      "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=IOC&price=60000&quantity=0.1")
     _ = venue.send(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT_MAKER&price=50000&quantity=1")
     let skipped = venue.runs.count
@@ -149,6 +153,7 @@ import Testing
   ) throws {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL")
+    venue.quote(.buy, at: 59_000)
     let response = venue.send(
       "POST", "/api/v3/order",
       "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=\(quantity)&selfTradePreventionMode=\(mode)")
@@ -205,7 +210,8 @@ import Testing
     let venue = try Venue()
     for side in ["SELL", "BUY"] {
       // The second order matches the first, so one account is on both sides of the trade.
-      #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=\(side)").status == 200)
+      let order = Self.place + "&side=\(side)&selfTradePreventionMode=NONE"
+      #expect(venue.send("POST", "/api/v3/order", order).status == 200)
     }
     let live = try Self.received(venue, 1001, skipped: 0)
     var again: [UserDataMessage] = []
@@ -232,6 +238,7 @@ import Testing
       try #require(
         venue.send("POST", "/api/v3/order", order + "&newClientOrderId=c\(number)").status == 200)
     }
+    venue.quote(.buy, at: 19_000)
     let skipped = venue.runs.count
     _ = venue.send(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=1.5", key: Venue.bobKey

@@ -88,7 +88,7 @@ struct OrderMailTests {
 
   private func trade(at price: Int) throws {
     try place(maker, .buy, at: price)
-    try place(maker, .sell, at: price)
+    try place(maker, .sell, at: price, "timeInForce=GTC&selfTradePreventionMode=NONE")
   }
 
   private func delist() throws {
@@ -99,7 +99,7 @@ struct OrderMailTests {
 
   @Test func `says why a stop rests and why an order ended`() throws {
     let (ada, leader) = (try trader("ada@example.com"), Leader(fixture))
-    try place(ada, .sell, at: 72, stop: 75)
+    try place(ada, .sell, at: 72, stop: 79)
     try trade(at: 60)
     try place(ada, .sell, at: 65)
     try place(maker, .buy, at: 65)
@@ -130,7 +130,7 @@ struct OrderMailTests {
     try send(
       ada, "POST", "orderList/oco",
       "side=SELL&quantity=1&aboveType=LIMIT_MAKER&abovePrice=90"
-        + "&belowType=STOP_LOSS_LIMIT&belowStopPrice=75&belowPrice=70&belowTimeInForce=GTC")
+        + "&belowType=STOP_LOSS_LIMIT&belowStopPrice=79&belowPrice=70&belowTimeInForce=GTC")
     try place(maker, .buy, at: 74)
     try trade(at: 75)
     #expect(try venue.model.openOrderPage(nil, nil, from: [], limit: 9).orders.isEmpty)
@@ -156,7 +156,7 @@ struct OrderMailTests {
 
   @Test func `sends one email per period, whichever node leads`() throws {
     let (ada, leader) = (try trader("ada@example.com"), Leader(fixture))
-    for _ in 0..<12 { try place(ada, .sell, at: 72, stop: 75) }
+    for _ in 0..<12 { try place(ada, .sell, at: 72, stop: 79) }
     try trade(at: 60)
     let first = try leader.run()
     #expect(first.count == 1 && first[0].text.contains("not listed here: 2"))
@@ -174,7 +174,7 @@ struct OrderMailTests {
     let names = (0..<150).map { "t\($0)@example.com" }
     let keys = try (names + ["no-address"]).map(trader)
     // Their triggers take several pages of events.
-    for _ in 0..<9 { for key in keys { try place(key, .sell, at: 72, stop: 75) } }
+    for _ in 0..<9 { for key in keys { try place(key, .sell, at: 72, stop: 79) } }
     try trade(at: 60)
     let first = try Leader(fixture, customersMax: customersMax).run(limit: 120)
     let successor = Leader(fixture, customersMax: customersMax)
@@ -190,7 +190,7 @@ struct OrderMailTests {
 
   @Test func `an email whose notices are too old has expired, so that it is counted`() throws {
     let (ada, leader) = (try trader("ada@example.com"), Leader(fixture))
-    try place(ada, .sell, at: 72, stop: 75)
+    try place(ada, .sell, at: 72, stop: 79)
     try trade(at: 60)
     #expect(try leader.run().map(\.end) == [venue.time + OrderMails.life])
     try delist()

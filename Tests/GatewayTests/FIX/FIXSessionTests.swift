@@ -66,7 +66,8 @@ private final class FIXVenue {
 
   /// Places an order of alice over REST.
   func order(_ side: String, price: Int = 50_000) {
-    let terms = "symbol=BTCUSDT&type=LIMIT&timeInForce=GTC&quantity=0.01"
+    let terms =
+      "symbol=BTCUSDT&type=LIMIT&timeInForce=GTC&quantity=0.01&selfTradePreventionMode=NONE"
     #expect(
       venue.send("POST", "/api/v3/order", "\(terms)&side=\(side)&price=\(price)").status == 200)
   }

@@ -88,6 +88,12 @@ final class Venue {
 
   func upgrade() throws { try administer(.setBehaviour(SetBehaviour(version: Behaviour.newest))) }
 
+  /// Rests a small order of Bob's. Until the first trade, a market order needs quotes on both sides.
+  func quote(_ side: Side, at price: Int) {
+    let order = "symbol=BTCUSDT&type=LIMIT_MAKER&quantity=0.001&side=\(side.text)&price=\(price)"
+    #expect(send("POST", "/api/v3/order", order, key: Self.bobKey).status == 200)
+  }
+
   func administer(_ command: Command) throws {
     let reply = apply(command)
     if case .rejected = reply { throw Unexpected(reply: reply) }

@@ -43,10 +43,15 @@ struct StreamPublisher {
   }
 
   /// Announces the symbols whose trading status has changed. The loops must already see the new catalog.
-  func publishStatuses(from old: Catalog, to new: Catalog) {
-    guard old.symbols != new.symbols else { return }
-    let changed = new.symbols.filter { old.symbol($0.id)?.status != $0.status }
-    loops.publish(changed.map { .update($0.id, nil) })
+  mutating func publishStatuses(since old: Catalog, _ model: ReadModel) {
+    guard old.symbols != model.catalog.symbols else { return }
+    let changed = model.catalog.symbols.filter { old.symbol($0.id)?.status != $0.status }
+    var messages: [Broadcast.Content] = changed.map { .update($0.id, nil) }
+    takeChanges()
+    renderer.renderEndedCalls(since: old, interest: interest, model: model) {
+      messages.append(.stream($0))
+    }
+    loops.publish(messages)
   }
 
   private mutating func takeChanges() {

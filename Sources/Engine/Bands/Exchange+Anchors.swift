@@ -3,7 +3,7 @@
 // A few trades can move the reference price anywhere. The anchor moves by at most one band per minute, unless an
 // auction or an operator sets it.
 // Invariant: a symbol has a `PriceAnchor` if and only if it has a volatility band at `Behaviour.protectedStops`.
-// Not here: the checks of orders (Exchange+Rules), halts (Exchange+Halts).
+// Not here: the end of all bands (Exchange+BandRemoval), halts (Exchange+Halts).
 
 import Schema
 import Wire
@@ -60,6 +60,37 @@ extension Exchange {
 
   private func needsAnchor(_ symbol: SymbolIndex) -> Bool {
     symbols.states[symbol].filters.rules.volatilityBand > 0 && isAt(Behaviour.protectedStops)
+  }
+
+  mutating func protect(
+    _ command: ProtectSymbol, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let symbol = symbols.index(of: command.symbol) else { throw .symbolUnknown }
+    guard let filters = command.protection.applied(to: symbols.states[symbol].filters) else {
+      throw .invalidDefinition
+    }
+    let old = symbols.infos[Int(symbol)]
+    symbols.setFilters(symbol, filters)
+    apply(command.protection, to: symbol, stamp)
+    if symbols.infos[Int(symbol)] != old { publishSymbol(symbol, &events) }
+    return .done
+  }
+
+  /// Applies the parts of a protection that are not filters.
+  mutating func apply(_ protection: MarketProtection, to symbol: SymbolIndex, _ stamp: Int64) {
+    let allowed = symbols.states[symbol].selfTrade.allowed | 1 << protection.selfTrade.rawValue
+    symbols.setSelfTrade(symbol, SelfTradeRules(allowed: allowed, standard: protection.selfTrade))
+    updateProtection(symbol, stamp)
+    if protection.anchor > 0 { setAnchor(symbol, to: protection.anchor, stamp) }
+  }
+
+  /// Returns whether PERCENT_PRICE admits a price because the anchor may have to move there.
+  func isWithinCollar(_ price: Int64, _ symbol: SymbolIndex) -> Bool {
+    guard let anchor = symbols[anchor: symbol] else { return false }
+    let collars = max(anchor.staleMinutes, isInVolatilityCall(symbol) ? anchor.extensions + 2 : 0)
+    let band = symbols.states[symbol].filters.rules.volatilityBand
+    return collars > 0
+      && Collar.range(collars - 1, band: band, around: anchor.price).contains(price)
   }
 
   /// Adds or removes the anchor after a change of the volatility band or of the behaviour version.
@@ -140,7 +171,7 @@ extension Exchange {
     guard state.status == .trading else { return }
     let hasTraded = state.counters.nextTrade > anchor.firstTrade
     let quotedFor = anchor.quotedFor + (anchor.quotedSince > 0 ? end - anchor.quotedSince : 0)
-    let isQuoted = quotedFor > SymbolTable.minute / 2 && !injector.has(.quotesIgnored)
+    let isQuoted = quotedFor > SymbolTable.minute / 2
     // An old trade must not pull the anchor back from a price that the quotes or an operator have given it.
     var target = (hasTraded ? symbols.referencePrice(symbol, at: end - 1) : nil) ?? anchor.price
     if isQuoted { target = min(max(target, anchor.bid), anchor.ask) }

@@ -19,8 +19,7 @@ extension Exchange {
     if anchor == 0, best >= 0 { anchor = book.levels[best].price }
     guard anchor > 0 else { return }
     let filters = symbols.states[symbol].filters
-    let width = filters.rules.volatilityBand * (injector.has(.bandTooWide) ? 2 : 1)
-    let range = PriceBand(width: width).range(around: anchor)
+    let range = PriceBand(width: filters.rules.volatilityBand).range(around: anchor)
     admission.range.low = Amounts.rounded(range.low, upTo: filters.tickSize)
     admission.range.high = range.high - range.high % filters.tickSize
     admission.bandReference = anchor
@@ -74,7 +73,7 @@ extension Exchange {
     let symbol = admission.symbol
     let joins = admission.rests && ownCrossedOrders(taker.side, admission, atMost: 1).isEmpty
     if symbols.states[symbol].isProtected {
-      guard joins || injector.has(.haltWithoutOrder) else { return false }
+      guard joins else { return false }
     } else {
       let next = book.levels[bestOpposite(taker.side, symbol)]
       let rule = symbols.states[symbol].filters.rules.execution(taker.side)
@@ -84,6 +83,26 @@ extension Exchange {
     }
     beginHalt(admission, stamp, &events)
     return joins
+  }
+
+  /// Returns whether the remainder of a triggered stop could trade beyond the band, and so starts a halt.
+  func startsHalt(stop side: Side, _ admission: OrderAdmission) -> Bool {
+    guard symbols.states[admission.symbol].isProtected else { return false }
+    let isBeyond =
+      side == .sell ? admission.price < admission.range.low : admission.price > admission.range.high
+    return isBeyond || isStoppedByRange(side, admission)
+  }
+
+  /// Returns whether the price lies outside a volatility call's collar. Below `Behaviour.protectedStops`, the only
+  /// collar is twice the band from the reference price.
+  func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: SymbolIndex) -> Bool {
+    let band = symbols.states[symbol].filters.rules.volatilityBand
+    guard call.cause != .operator, band > 0 else { return false }
+    if let anchor = symbols[anchor: symbol] {
+      return !Collar.range(anchor.extensions, band: band, around: anchor.price).contains(price)
+    }
+    return call.cause == .volatility
+      && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
   }
 
   mutating func beginHalt(_ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch) {
