@@ -1007,23 +1007,6 @@ tests:
           - exp_labels: {severity: ticket, job: "castle-custody", instance: "c1", network: "BTC"}
             exp_annotations: {summary: "The journal of the connector for BTC has not been backed up for three hours."}
 
-  - name: CastleVolatilityHalt
-    interval: 1m
-    input_series:
-      # The first halt ends between two scrapes, and the second lasts for 20 minutes.
-      - {series: 'castle_volatility_halts_total{job="castle", instance="n1"}', values: "0x4 1x24 2x40"}
-      - {series: 'castle_volatility_halts_running{job="castle", instance="n1"}', values: "0x29 1x19 0x20"}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: CastleVolatilityHalt}
-      - eval_time: 6m
-        alertname: CastleVolatilityHalt
-        exp_alerts: &halted
-          - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "A market is in a volatility halt, or one began in the last ten minutes."}
-      - {eval_time: 20m, alertname: CastleVolatilityHalt}
-      - {eval_time: 45m, alertname: CastleVolatilityHalt, exp_alerts: *halted}
-      - {eval_time: 55m, alertname: CastleVolatilityHalt}
-
   - name: CastleEmptyBook
     interval: 1m
     input_series:

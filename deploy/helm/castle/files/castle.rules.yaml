@@ -107,13 +107,6 @@ groups:
         annotations:
           summary: "A withdrawal has been in the state {{ $labels.state }} for {{ $value | humanizeDuration }}."
 
-      # A halt can end between two scrapes, so the alert stays for ten minutes after its start.
-      - alert: CastleVolatilityHalt
-        expr: max by (job) (castle_volatility_halts_running) > 0 or max by (job) (increase(castle_volatility_halts_total[10m])) > 0
-        labels: {severity: page}
-        annotations:
-          summary: "A market is in a volatility halt, or one began in the last ten minutes."
-
       - alert: CastleEmptyBook
         expr: max by (job, symbol) (castle_market_side_empty) > 0
         for: 5m
