@@ -408,36 +408,20 @@ welcome_customers() {
   done
 }
 
-# Protects the market $1 once, so that an operator's later choice survives a restart. $2 is the market maker's opening
-# price, for a market without trades. Data of an older behaviour version cannot be protected, and runs without.
-protect() {
-  ! grep -qsx "$1" "$folder/protected" || return 0
-  local problem
-  if problem=$("$bin/exctl" symbol protect "$1" 2>&1) ||
-    { [[ -n ${2:-} ]] && problem=$("$bin/exctl" symbol protect "$1" --price "$2" 2>&1); }; then
-    echo "$1" >>"$folder/protected"
-  else
-    echo "$1 stays unprotected: ${problem#exctl: }"
-  fi
-}
-
 make_market() {
-  protect BTCUSDT 60000
-  protect ETHUSDT 2600
   CASTLE_API_KEY=$(member maker apiKey) CASTLE_SECRET_KEY=$(member maker secretKey) \
     "$bin/exbench" make-market --symbols BTCUSDT,ETHUSDT >"$folder/maker.log" 2>&1 &
   maker_pid=$!
 }
 
-# Funds, protects and quotes the symbols that seed-demo adds to the standard genesis. It runs in the background, so that
-# the start does not wait for it. A demo with another genesis lacks these symbols, and the first deposit fails.
+# Funds and quotes the symbols that seed-demo adds to the standard genesis. It runs in the background, so that the
+# start does not wait for it. A demo with another genesis lacks these symbols, and the first deposit fails.
 make_small_markets() {
-  local asset symbol symbols=ADAUSDT,DOGEUSDT,LINKUSDT,XRPUSDT,ETHBTC,LINKBTC
+  local asset symbols=ADAUSDT,DOGEUSDT,LINKUSDT,XRPUSDT,ETHBTC,LINKBTC
   for asset in ADA DOGE LINK XRP; do
     fund maker "$asset" 20000000 || return 0
     grep -qs "\"$asset\"" "$folder/chain" || "$wallet" "$folder/chain" deposit "$asset" 20000000 eth-demo-reserve
   done
-  for symbol in ${symbols//,/ }; do protect "$symbol"; done
   CASTLE_API_KEY=$(member maker apiKey) CASTLE_SECRET_KEY=$(member maker secretKey) exec "$bin/exbench" make-market \
     --symbols "$symbols" --turn-ms 3000 --depth 12
 }
@@ -532,7 +516,7 @@ secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
 if [[ ! -d $folder/node1 && ! -d $folder/node2 && ! -d $folder/node3 ]]; then
   rm -rf "$folder"/{demo,fix,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
-    "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,ethereum,seed,signup.opened,protected}
+    "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,ethereum,seed,signup.opened}
   [[ ${CASTLE_CHAIN:-} != ethereum ]] || mkdir "$folder/ethereum"
   seed_history
 fi

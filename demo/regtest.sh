@@ -54,9 +54,7 @@ open_litecoin() {
   for coin in 100 100 200 200 400; do chain sendtoaddress "$(chain -rpcwallet=hot getrawchangeaddress)" "$coin"; done
   chain generatetoaddress 3 "$(chain getnewaddress)"
   "$bin/exctl" asset add LTC
-  "$bin/exctl" symbol add LTCUSDT --base LTC --quote USDT --tick-size 0.01 --step-size 0.001 --halted
-  "$bin/exctl" symbol protect LTCUSDT --price 80
-  "$bin/exctl" symbol resume LTCUSDT
+  "$bin/exctl" symbol add LTCUSDT --base LTC --quote USDT --tick-size 0.01 --step-size 0.001
   "$bin/exctl" network set LTC LTC deposits=on withdrawals=on default=on fee=0.001 min=0.01 aloneMax=10 oneMax=100 \
     confirmations=3 addressFormat=segwit:rltc,base58check:111,base58check:196,base58check:58
   "$bin/exctl" allowance LTC --level 1 500
