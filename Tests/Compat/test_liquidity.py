@@ -1,4 +1,4 @@
-"""The market maker of demo/hummingbot quotes on a protected market, around the price of a second exchange.
+"""The market maker of demo/hummingbot quotes around the price of a second exchange.
 
 The bot is a process with its own Python environment, and uses the real clock.
 Not here: the guide's commands (Tests/Web/test_go_live.py).
@@ -8,30 +8,19 @@ import contextlib
 import http.server
 import itertools
 import json
-import os
 import re
 import signal
-import subprocess
 import threading
 import time
 import urllib.request
 from decimal import Decimal
 
 import pytest
-from castle import ROOT, Cluster, Refused, Unanswered, Worker, at_work, free_ports
+import shipped_maker
+from castle import Cluster, Refused, Unanswered, Worker, at_work, free_ports
 from venue import until
 
-SYMBOL, TOOLS = "ETHUSDT", ROOT / "demo/hummingbot"
-PYTHON = ROOT / ".build/python/hummingbot/bin/python3"
-# Records every host and port that the bot looks up or connects to.
-SPY = """
-import sys
-def record(event, arguments):
-    if event in ("socket.getaddrinfo", "socket.connect"):
-        with open("contacts", "a") as file:
-            print(*(arguments[1] if event == "socket.connect" else arguments)[:2], sep=":", file=file)
-sys.addaudithook(record)
-"""
+SYMBOL = "ETHUSDT"
 
 
 class Outside(Worker):
@@ -61,18 +50,12 @@ class Maker:
     def __init__(self, cluster, url, outside, folder):
         self.cluster, self.url, self.outside, self.folder, self.process = cluster, url, outside, folder, None
         self.account = cluster.customer("maker", ETH=10, USDT=30_000)
-        (folder / "key.json").write_text(json.dumps({"apiKey": self.account.key, "secretKey": self.account.secret}))
-        self.strategy = (TOOLS / "strategy.yml").read_text().replace("https://api.binance.com", outside.url)
-        (folder / "sitecustomize.py").write_text(SPY)
+        self.strategy = shipped_maker.prepare(folder, self.account, outside.url)
 
     def start(self, strategy=None, key="key.json", options=()):
         # The orders of a killed bot stay for a while, and would pass for those of this one.
         self.account.send("POST", "/castle/v1/batchOrders", {"symbol": SYMBOL, "cancelAll": "true"})
-        (self.folder / "eth.yml").write_text(strategy or self.strategy)
-        with (self.folder / "log").open("w") as log:
-            self.process = subprocess.Popen(
-                [PYTHON, "-B", TOOLS / "run.py", "eth.yml", "--url", self.url, "--key-file", key, *options],
-                cwd=self.folder, env={**os.environ, "PYTHONPATH": str(self.folder)}, stdout=log, stderr=log)
+        self.process = shipped_maker.start(self.folder, self.url, strategy or self.strategy, key, options)
 
     def stop(self):
         self.process.kill()
@@ -110,7 +93,6 @@ def idle(tmp_path_factory):
     """The port that the nodes share stands in for a load balancer."""
     address = f"127.0.0.1:{free_ports(1)[0]}"
     with Cluster(extra=["--shared-listen", address]) as cluster, Cluster(nodes=1) as other:
-        cluster.admin("POST", f"/admin/v1/symbols/{SYMBOL}/protect", {"price": "2600"})
         outside = Outside(other)
         with at_work([outside]):
             yield Maker(cluster, f"http://{address}", outside, tmp_path_factory.mktemp("maker"))
@@ -124,7 +106,7 @@ def maker(idle):
         yield idle
     finally:
         idle.stop()
-    assert {f"http://{one}" for one in (idle.folder / "contacts").read_text().split()} == {idle.url, idle.outside.url}
+    assert shipped_maker.contacts(idle.folder) == {idle.url, idle.outside.url}
 
 
 def set_status(cluster, status):
@@ -207,20 +189,46 @@ def test_an_order_that_the_bot_has_lost_is_cancelled(maker, price, reason, secon
     maker.follows(2600)
 
 
-def test_customers_trade_after_a_rise_of_a_fifth_with_its_volatility_halt(maker):
-    cluster = maker.cluster
-    buyer = cluster.customer("buyer", USDT=10_000)
+def test_customers_trade_after_a_rise_of_a_fifth(maker):
+    buyer = maker.cluster.customer("buyer", USDT=10_000)
+
+    def buys(kind, **terms):
+        return buyer.order(SYMBOL, "BUY", kind, quantity="0.01", **terms)["status"] == "FILLED"
+
+    # The book is empty for a moment whenever the bot replaces its orders.
+    maker.wait(lambda: buys("MARKET"), "no order fills before the rise", 10)
     maker.follows(3120, seconds=15)
-    order = buyer.order(SYMBOL, "BUY", quantity="0.05", price="3140")
-    assert cluster.admin("GET", f"/admin/v1/symbols/{SYMBOL}")["status"] == "AUCTION"
+    maker.wait(lambda: buys("LIMIT", price="3140", timeInForce="IOC"), "no limit order fills", 5)
+    maker.wait(lambda: buys("MARKET"), "no market order fills", 15)
+
+
+@pytest.mark.parametrize(("side", "price"), [("SELL", "2000"), ("BUY", "3200")])
+def test_a_tiny_order_that_crosses_the_quotes_is_taken(idle, side, price):
+    customer = idle.cluster.customer(f"tiny-{side.lower()}", ETH=1, USDT=100)
+    idle.account.send("POST", "/castle/v1/batchOrders", {"symbol": SYMBOL, "cancelAll": "true"})
+    assert customer.order(SYMBOL, side, quantity="0.003", price=price)["status"] == "NEW"
+    idle.start()
+    try:
+        idle.follows(2600, seconds=120)
+    finally:
+        idle.stop()
+    assert [order["status"] for order in customer.orders(SYMBOL)] == ["FILLED"]
+
+
+def test_the_bot_takes_part_in_an_operators_call(maker):
+    cluster, buyer = maker.cluster, maker.cluster.customer("bidder", USDT=10_000)
+    set_status(cluster, "HALT")
+    maker.withdraws()
+    cluster.admin("POST", f"/admin/v1/symbols/{SYMBOL}/auction", {"seconds": 600})
+    maker.follows(2700)
+    buyer.order(SYMBOL, "BUY", quantity="0.05", price="2720")
     cluster.kill(leader := cluster.leader())
     cluster.serve(leader)
-    maker.follows(3110, seconds=120)
-    trade, = maker.wait(lambda: buyer.trades(SYMBOL), "the halt does not end", 400)
-    assert trade["orderId"] == order["orderId"] and 3110 < Decimal(trade["price"]) <= 3140
-    maker.follows(3100)
-    maker.wait(
-        lambda: buyer.order(SYMBOL, "BUY", "MARKET", quantity="0.01")["status"] == "FILLED", "no order fills", 10)
+    maker.follows(2690, seconds=120)
+    cluster.admin("POST", f"/admin/v1/symbols/{SYMBOL}/auction", {"seconds": 1})
+    trade, = maker.wait(lambda: buyer.trades(SYMBOL), "the auction does not trade", 30)
+    assert 2690 < Decimal(trade["price"]) <= 2720
+    maker.follows(2680)
 
 
 def test_a_rate_limit_at_the_source_is_respected_and_its_secrets_are_not_logged(idle):

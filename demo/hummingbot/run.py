@@ -23,13 +23,13 @@ import aiohttp
 from hummingbot.client.config.client_config_map import ClientConfigMap
 from hummingbot.client.config.config_helpers import ClientConfigAdapter, load_strategy_config_map_from_file
 from hummingbot.client.hummingbot_application import HummingbotApplication
-from hummingbot.connector.exchange.binance import binance_constants
+from hummingbot.connector.exchange.binance import binance_constants, binance_utils
 from hummingbot.core.gateway.gateway_http_client import GatewayHttpClient
 from hummingbot.core.network_iterator import NetworkStatus
 from hummingbot.core.rate_oracle.rate_oracle import RateOracle
 from hummingbot.strategy import api_asset_price_delegate
 from ruamel.yaml import YAML, YAMLError
-from watchdog import Account, Problem, Source, Watchdog, fetch, log
+from watchdog import Account, Problem, Source, Watchdog, log
 
 FIXED = {"template_version": 24, "strategy": "pure_market_making", "exchange": "binance", "price_source": "custom_api"}
 REQUIRED = ("market", "order_amount", "bid_spread", "ask_spread", "order_refresh_time", "price_source_custom_api")
@@ -126,9 +126,7 @@ async def check_fit(source: Source, symbol: str | None, account: Account, amount
     if source.symbol is not None and named != expected:
         fail(f"the source has the price of {named}, not of {expected}; correct price_source_custom_api, "
              f"or pass --source-symbol {named}")
-    url = f"{account.url}/api/v3/exchangeInfo?symbol={account.symbol}"
-    market, = (await patiently(lambda: fetch(account.session, "GET", url, {})))["symbols"]
-    filters = {one["filterType"]: one for one in market["filters"]}
+    filters = {one["filterType"]: one for one in (await patiently(account.market))["filters"]}
     least = max(Decimal(filters["NOTIONAL"]["minNotional"]) / price, Decimal(filters["LOT_SIZE"]["minQty"]))
     if amount < least:
         fail(f"order_amount is {amount}, but the smallest order on {account.symbol} is about {least:.3g}; raise it")
@@ -139,10 +137,13 @@ async def quote(arguments: argparse.Namespace) -> None:
     url, key, path = arguments.url.rstrip("/"), read_key(arguments.key_file), arguments.strategy
     core = create_bot(url)
     settings = await read_strategy(path)
+    symbol = settings["market"].replace("-", "")
+    # Hummingbot would forget a market that is in a call, whose status is BREAK. The watchdog checks the status.
+    binance_utils.is_exchange_information_valid = lambda market: market["symbol"] == symbol
     keys = {"binance_api_key": key["apiKey"], "binance_api_secret": key["secretKey"]}
     core.connector_manager.create_connector("binance", [settings["market"]], api_keys=keys)
     async with aiohttp.ClientSession() as session:
-        account = Account(session, url, key, settings["market"].replace("-", ""))
+        account = Account(session, url, key, symbol)
         rights = await patiently(lambda: account.call("GET", "/sapi/v1/account/apiRestrictions"))
         if rights["enableWithdrawals"] or rights["enableInternalTransfer"] or not rights["enableSpotAndMarginTrading"]:
             fail("the key must have only the permission 'trade'; run 'exctl key create ACCOUNT --permission trade'")

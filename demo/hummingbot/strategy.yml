@@ -28,6 +28,6 @@ minimum_spread: 0.1
 max_order_age: 60
 filled_order_delay: 2
 
-# Send plain limit orders. A post-only order could not join a volatility halt, and one forgotten customer order would
-# block its side.
+# Send plain limit orders, which take any order that crosses them. With post-only orders, one tiny offer below the
+# price would block every bid.
 take_if_crossed: true

@@ -23,6 +23,8 @@ GRACE = 5
 COUNTDOWN = 10
 UNCHANGED_MAX = 30
 IDLE_MAX = 90
+# Only exchangeInfo tells a call from a closed market, and its request weight is high.
+CALL_POLL = 15
 TIMEOUT = aiohttp.ClientTimeout(total=2)
 SPREAD_MAX = Decimal("0.02")
 PAUSE_MAX = 3600
@@ -101,6 +103,7 @@ class Account:
 
     def __init__(self, session: aiohttp.ClientSession, url: str, key: dict[str, str], symbol: str) -> None:
         self.session, self.url, self.key, self.symbol = session, url, key, symbol
+        self.is_in_call, self.polled = False, -math.inf
 
     async def call(self, method: str, path: str, **parameters: object) -> Any:
         query = urllib.parse.urlencode({**parameters, "timestamp": int(time.time() * 1000)})
@@ -108,13 +111,24 @@ class Account:
         url = f"{self.url}{path}?{query}&signature={signature}"
         return await fetch(self.session, method, url, {"X-MBX-APIKEY": self.key["apiKey"]})
 
+    async def market(self) -> Any:
+        info = await fetch(self.session, "GET", f"{self.url}/api/v3/exchangeInfo?symbol={self.symbol}", {})
+        return info["symbols"][0]
+
     async def check_market(self) -> None:
-        """Hummingbot forgets a market that is closed while it reads the list of markets, so it must not run then."""
+        """Raises a problem unless the market is trading, or collects orders for an auction."""
         query = urllib.parse.urlencode({"symbol": self.symbol, "symbolStatus": "TRADING"})
         try:
             await fetch(self.session, "GET", f"{self.url}/api/v3/ticker/price?{query}", {})
+            self.polled = -math.inf
         except Problem as problem:
-            raise Problem(f"{self.symbol} is not trading") if problem.code == OTHER_STATUS else problem from None
+            if problem.code != OTHER_STATUS:
+                raise
+            if time.monotonic() - self.polled > CALL_POLL:
+                self.is_in_call = (await self.market()).get("auction", {}).get("running", False)
+                self.polled = time.monotonic()
+            if not self.is_in_call:
+                raise Problem(f"{self.symbol} is not trading") from None
 
     async def cancel_all(self) -> None:
         try:
