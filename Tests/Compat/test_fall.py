@@ -1,100 +1,140 @@
-"""freqtrade, with its stops on the exchange, and hummingbot trade on a protected market while its price falls by half.
+"""freqtrade and a post-only Hummingbot trade on a default market while its price falls by half in ten minutes.
 
-The bots use the real clock, so the two halts take their full 2 and 8 minutes. The leader is killed in each.
+Hummingbot is the only market maker, and follows an outside price. The bots use the real clock.
 """
 
+import contextlib
+import http.server
+import itertools
+import json
+import re
 import sqlite3
+import threading
+import time
 from decimal import Decimal
 
-from bots import Bot, configuration, freqtrade
-from venue import SYMBOL, Loop, until
+import shipped_maker
+from bots import configuration, freqtrade
+from castle import Worker
+from venue import SYMBOL, until
 
-# Always wants a position, and leaves it only through the stop.
+START, END, SECONDS = 60_000, 30_000, 600
+# Always wants a position, and leaves it only through a stop with the default limit.
 STRATEGY = """
     stoploss = -0.03
-    order_types = {
-        "entry": "limit", "exit": "limit", "stoploss": "limit", "stoploss_on_exchange": True,
-        "stoploss_on_exchange_limit_ratio": 0.5}
+    order_types = {"entry": "limit", "exit": "limit", "stoploss": "limit", "stoploss_on_exchange": True}
 """
+MAKER = {
+    "market": "BTC-USDT", "order_amount": 1, "order_levels": 1, "bid_spread": 0.2, "ask_spread": 0.2,
+    "order_refresh_time": 1, "filled_order_delay": 1, "take_if_crossed": "false"}
+# The quantity at each stop price. The first exceeds the maker's bid, so its remainder must wait for the next ones.
+STOPS = {59_400: "2.5"} | dict.fromkeys(range(57_000, END, -3_000), "0.01")
 
 
-class Fall:
-    """Moves the market, through a node that is never killed."""
+class Fall(Worker):
+    """The outside price, and a customer who sells a little twice a second."""
 
-    def __init__(self, venue, log):
-        self.venue, self.log, self.node = venue, log, venue.follower()
-        self.trader = venue.customer("freqtrade", USDT=100_000)
-        venue.admin("POST", f"/admin/v1/symbols/{SYMBOL}/protect", {"price": "60000"}, self.node)
+    def __init__(self, venue, node):
+        super().__init__()
+        self.seller, self.node = venue.customer("seller", BTC=100), node
+        self.price, self.began, self.sold_at = START, None, None
 
-    def wait(self, condition, problem, seconds=200):
-        return until(condition, lambda: f"{problem}: {self.log.read_text()[-3000:]}", seconds, pause=1)
-
-    def is_halted(self):
-        return self.venue.admin("GET", f"/admin/v1/symbols/{SYMBOL}", node=self.node)["status"] == "AUCTION"
-
-    def stops(self, status):
-        orders = self.trader.orders(SYMBOL, self.node)
-        return [order for order in orders if order["type"] == "STOP_LOSS_LIMIT" and order["status"] == status]
-
-    def wait_for_stop(self):
-        def trade_and_look():
-            # The bot enters only after a candle with a trade.
-            self.venue.alice.order(SYMBOL, "BUY", "MARKET", self.node, quantity="0.0002")
-            return self.stops("NEW")
-        return self.wait(trade_and_look, "freqtrade has placed no stop", 300)[0]
-
-    def quote(self, bid, ask):
-        self.venue.maker.send("DELETE", "/api/v3/openOrders", {"symbol": SYMBOL}, self.node)
-        for side, price in (("BUY", bid), ("SELL", ask)):
-            self.venue.maker.order(SYMBOL, side, node=self.node, quantity="1", price=str(price))
-
-    def kill_leader(self):
-        leader = self.venue.leader_to_kill()
-        self.venue.kill(leader)
-        self.venue.serve(leader)
+    def one(self):
+        time.sleep(0.5)
+        for fill in self.seller.order(SYMBOL, "SELL", "MARKET", self.node, quantity="0.005")["fills"]:
+            self.sold_at = float(fill["price"])
+        if self.began:
+            planned = START * (END / START) ** min(1, (time.monotonic() - self.began) / SECONDS)
+            # The next bid stays within 0.5 % of the last sale, so a stall of the machine opens no gap beyond a limit.
+            self.price = min(self.price, max(planned, self.sold_at * 0.997))
 
 
-def test_both_bots_trade_through_a_fall_by_half(venue, tmp_path):
-    fall, holder = Fall(venue, tmp_path / "log"), venue.customer("hummingbot", USDT=100_000)
-    settings = configuration(venue, fall.trader, fall.node)
-    settings["exchange"]["pair_whitelist"] = ["BTC/USDT"]
-    with Loop() as loop, freqtrade(tmp_path, STRATEGY, settings):
-        bot = Bot(loop, venue, holder, fall.node)
+@contextlib.contextmanager
+def source(fall):
+    """Serves the outside price as a book ticker, and yields its URL."""
+    quantities = itertools.count()
+
+    class Ticker(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            price = f"{fall.price:.2f}"
+            ticker = {"symbol": SYMBOL, "bidPrice": price, "askPrice": price, "bidQty": next(quantities)}
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps(ticker).encode())
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Ticker) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            bot.place(newClientOrderId="deep", side="BUY", quantity="0.01", price="20000")
-            fall.wait_for_stop()
-
-            # A small sale triggers the stop, whose next fill would be beyond the band.
-            fall.quote(55_000, 58_010)
-            venue.maker.order(SYMBOL, "BUY", node=fall.node, quantity="0.001", price="58000")
-            venue.alice.order(SYMBOL, "SELL", "MARKET", fall.node, quantity="0.001")
-            assert fall.is_halted()
-            fall.kill_leader()
-            loop(bot.connector._update_trading_rules())
-            fall.wait(lambda: not fall.is_halted(), "the first halt has not ended")
-            bot.cancel(origClientOrderId="deep")
-            fall.quote(54_990, 55_010)
-            stop = fall.wait_for_stop()
-
-            # The quotes jump. freqtrade replaces a cancelled stop during the call, and hummingbot bids in it.
-            fall.quote(30_000, 30_020)
-            venue.alice.order(SYMBOL, "SELL", node=fall.node, quantity="0.01", price="30000")
-            assert fall.is_halted()
-            fall.trader.send("DELETE", "/api/v3/order", {"symbol": SYMBOL, "orderId": stop["orderId"]}, fall.node)
-            fall.wait(lambda: fall.stops("NEW"), "freqtrade has not replaced its stop", 60)
-            fall.kill_leader()
-            bot.place(newClientOrderId="dip", side="BUY", quantity="0.01", price="30010")
-            assert fall.is_halted()
-            fall.wait(lambda: not fall.is_halted(), "the second halt has not ended", 540)
-            bot.hear("dip", "FILLED")
-            fall.wait_for_stop()
-            told = [(int(fill.exchange_trade_id), fill.amount) for fill in bot.fills.event_log]
+            yield f"http://127.0.0.1:{server.server_port}"
         finally:
-            loop(bot.stop())
+            server.shutdown()
+
+
+@contextlib.contextmanager
+def hummingbot(folder, account, url, source_url):
+    folder.mkdir()
+    strategy = shipped_maker.prepare(folder, account, source_url)
+    for name, value in MAKER.items():
+        strategy = re.sub(rf"(?m)^{name}:.*", f"{name}: {value}", strategy)
+    process = shipped_maker.start(folder, url, strategy)
+    try:
+        yield
+    finally:
+        process.kill()
+        process.wait()
+    assert shipped_maker.contacts(folder) == {url, source_url}
+
+
+def stops(customer, node):
+    return [order for order in customer.orders(SYMBOL, node) if order["type"].startswith("STOP_LOSS")]
+
+
+def sold(order):
+    """Returns whether a stop has sold everything within 1 % of its stop price."""
+    least = Decimal("0.99") * Decimal(order["stopPrice"]) * Decimal(order["origQty"])
+    return order["status"] == "FILLED" and Decimal(order["cummulativeQuoteQty"]) >= least
+
+
+def exits(folder):
+    with contextlib.closing(sqlite3.connect(folder / "trades.sqlite")) as database:
+        return [reason for reason, in database.execute("SELECT exit_reason FROM trades WHERE NOT is_open")]
+
+
+def test_every_stop_sells_in_a_fall_by_half(venue, tmp_path):
+    node = venue.follower()
+    venue.maker.send("DELETE", "/api/v3/openOrders", {"symbol": SYMBOL})
+    trader, maker = venue.customer("freqtrade", USDT=100_000), venue.customer("hummingbot", USDT=10_000_000, BTC=10)
+    settings = configuration(venue, trader, node) | {"stake_amount": 100}
+    settings["exchange"]["pair_whitelist"] = ["BTC/USDT"]
+    fall = Fall(venue, node)
+
+    def wait(condition, problem, seconds):
+        logs = (tmp_path / "log", tmp_path / "maker/log")
+        until(
+            lambda: fall.error or condition(),
+            lambda: "\n\n".join([problem, *(log.read_text()[-3000:] for log in logs)]), seconds, pause=1)
+        assert not fall.error
+
+    with (source(fall) as source_url, hummingbot(tmp_path / "maker", maker, venue.http(node), source_url),
+          freqtrade(tmp_path, STRATEGY, settings), fall):
+        wait(lambda: fall.sold_at and stops(trader, node), "freqtrade has placed no stop", 300)
+        for price, quantity in STOPS.items():
+            venue.alice.order(SYMBOL, "SELL", "STOP_LOSS", node, quantity=quantity, stopPrice=str(price))
+        fall.began = time.monotonic()
+        # Each kill comes just before a stop triggers.
+        for price in (54_000, 45_000, 36_000):
+            wait(lambda: fall.price <= price * 1.004, f"the fall has not reached {price}", SECONDS)  # noqa: B023
+            venue.kill(leader := venue.leader_to_kill())
+            wait(lambda: fall.sold_at < price * 0.99, "nothing trades without the leader", 60)  # noqa: B023
+            venue.serve(leader)
+        wait(lambda: fall.sold_at < END, "the fall has not ended", SECONDS)
+        print(f"the fall took {time.monotonic() - fall.began:.0f} seconds")
+        reached = [order for order in stops(trader, node) if float(order["stopPrice"]) >= fall.sold_at]
+        assert [order for order in reached if not sold(order)] == []
+        wait(lambda: len(exits(tmp_path)) >= len(reached), "freqtrade has missed a sale", 60)
+
     venue.check_hashes()
-    assert told == [(trade["id"], Decimal(trade["qty"])) for trade in holder.trades(SYMBOL)]
-    with sqlite3.connect(tmp_path / "trades.sqlite") as database:
-        exits = database.execute("SELECT exit_reason, close_rate FROM trades WHERE NOT is_open ORDER BY id").fetchall()
-    assert [(reason, round(rate)) for reason, rate in exits] == [
-        ("stoploss_on_exchange", 55_000), ("stoploss_on_exchange", 30_000)]
-    assert not fall.stops("EXPIRED")
+    # freqtrade enters again with the next one-minute candle.
+    assert len(reached) >= 5
+    assert {round(Decimal(order["price"]) / Decimal(order["stopPrice"]), 4) for order in reached} == {Decimal("0.99")}
+    assert set(exits(tmp_path)) == {"stoploss_on_exchange"}
+    assert [sold(order) for order in stops(venue.alice, node)] == [True] * len(STOPS)
+    assert {order["type"] for order in maker.orders(SYMBOL, node)} == {"LIMIT_MAKER"}
