@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures a market crash on three nodes, alone at two sizes, and then beside other trading.
 
-It does so on an unprotected market, and then on a protected one.
+The stops first trade with a market maker's quotes, and then, in a second series, in an operator's auction.
 
 docs/internals/benchmarks.md describes the phases. CASTLE_BUILD names the folder with exnode and exbench.
 """
@@ -21,7 +21,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
 import background
 import crowd
-from castle import Cluster, Refused, exchange, until
+from castle import Cluster, Customer, Refused, exchange, until
 
 THREADS = "core", "publisher"
 PAGE = [
@@ -34,7 +34,7 @@ PAGE = [
 class Run:
     """One cluster and its results. A failed order, cancel or statement ends the run."""
 
-    market = "unprotected"
+    variant = "continuous"
     # The seconds for which a subscriber waits for the next trade.
     silence = 15
 
@@ -44,14 +44,18 @@ class Run:
         first: Any = cluster.processes[0]
         self.process = pathlib.Path(f"/proc/{first.pid}")
         self.result: dict[str, Any] = collections.defaultdict(
-            dict, part="crash", market=self.market, stops=self.stops, loaded=is_loaded)
+            dict, part="crash", variant=self.variant, stops=self.stops, loaded=is_loaded)
         # The trades that the market and its maker have after the crash, if no stop is lost.
         self.trades, self.maker_trades = self.stops + 2, self.stops + 1
         self.trader = crowd.list_markets(cluster, [f"M{number}" for number in range(300)])
-        crowd.place_stops(cluster, "M0", self.stops)
+        self.place_stops()
         self.late = cluster.customer("late", M0=10**6)
         crowd.place_icebergs(cluster, "M1", 25 * tenths // 10)
         self.bids = crowd.place_all(cluster, [(self.trader, "M0", crowd.limit("BUY", 500))] * 10 * tenths)
+
+    def place_stops(self) -> None:
+        """Every stop lies within 1 % of the last price, so the mark reaches them all at once."""
+        crowd.place_stops(self.cluster, "M0", self.stops)
 
     def cpu(self, thread: str) -> float:
         """Returns the CPU seconds of a thread of the first node."""
@@ -91,9 +95,6 @@ class Run:
             self.trader.cancel("M0USDT", orderId=self.bids.pop()["orderId"])
         until(60, what, is_done)
 
-    def trigger(self) -> None:
-        self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
-
     def wait_traded(self) -> None:
         self.cancel_until(
             "every stop has traded", lambda: crowd.trade_count(self.cluster, "M0") == self.trades, len(self.bids))
@@ -105,7 +106,7 @@ class Run:
             reader.socket.settimeout(self.silence)
             received = pool.submit(reader.read_until, last)
             with self.phase("cascade"):
-                self.trigger()
+                self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
                 late = pool.submit(self.late_order)
                 self.wait_traded()
             self.result["cascade"]["lateOrder"] = late.result()
@@ -169,37 +170,43 @@ class Run:
         return self.result
 
 
-class ProtectedRun(Run):
-    """The same stops join a volatility call, and trade in its auction."""
+class AuctionRun(Run):
+    """The stops find no bid and wait outside the book. They then trade in an operator's auction."""
 
-    market = "protected"
+    variant = "auction"
     # Nothing trades during the call.
     silence = 120
 
-    def __init__(self, cluster: Cluster, tenths: int, is_loaded: bool) -> None:
-        super().__init__(cluster, tenths, is_loaded)
-        # The band ends at the maker's best bid.
-        crowd.post_all(cluster, "symbols/M0USDT/filters", [{"volatilityBand": "0.01"}])
-        crowd.post_all(cluster, "symbols/M0USDT/protect", [{"price": "1000"}])
-        buys = sum(crowd.STOPS[number % len(crowd.STOPS)]["side"] == "BUY" for number in range(self.stops))
-        # Each selling stop, and the rest of the triggering order, is one trade. The buying stops precede the maker.
-        self.volume = self.stops - buys + 1
-        self.trades, self.maker_trades = self.volume + 2, self.volume - buys + 1
+    def place_stops(self) -> None:
+        """Places 20 stop-market orders for each new customer, and the one bid whose trade triggers them."""
+        cluster, each = self.cluster, 20
+        self.maker = cluster.customer("maker", USDT=10**9)
+        self.maker.order("M0USDT", "BUY", quantity="1", price="990")
+        accounts = crowd.post_all(cluster, "accounts", ({"name": f"customer{n}"} for n in range(self.stops // each)))
+        owners = [Customer(cluster, one["name"], one["apiKey"], one["secretKey"], one["accountId"]) for one in accounts]
+        crowd.post_all(cluster, "deposits", (
+            {"account": owner.name, "id": owner.name, "amount": str(each), "asset": "M0"} for owner in owners))
+        stop = {"side": "SELL", "type": "STOP_LOSS", "stopPrice": 995}
+        crowd.place_all(cluster, ((owner, "M0", stop) for owner in owners for _ in range(each)))
+        self.last_owner = owners[-1]
 
-    def trigger(self) -> None:
-        """Takes the best bid, which triggers every stop, and starts the halt with one more unit."""
-        best = self.cluster.public("/api/v3/ticker/bookTicker?symbol=M0USDT")["bidQty"]
-        self.trader.order("M0USDT", "SELL", price="980", quantity=str(int(float(best)) + 1))
+    def have_triggered(self) -> bool:
+        return all(order["isWorking"] for order in self.last_owner.get("/api/v3/openOrders", symbol="M0USDT"))
 
     def has_joined(self) -> bool:
         call = self.cluster.admin("GET", "/admin/v1/symbols/M0USDT")["auction"]
-        return bool(call and call["reason"] == "VOLATILITY" and float(call.get("volume", 0)) == self.volume)
+        return float(call.get("volume", 0)) == self.stops
 
     def wait_traded(self) -> None:
         start = time.monotonic()
+        self.cancel_until("every stop has triggered", self.have_triggered, len(self.bids) // 3)
+        self.result["cascade"]["triggerSeconds"] = round(time.monotonic() - start, 2)
+        start = time.monotonic()
+        crowd.post_all(self.cluster, "symbols/M0USDT/auction", [{"seconds": 600}])
+        self.maker.order("M0USDT", "BUY", quantity=str(self.stops), price="980")
         self.cancel_until("every stop has joined the call", self.has_joined, len(self.bids) // 2)
         self.result["cascade"]["joinSeconds"] = round(time.monotonic() - start, 2)
-        # The rest of the halt's two minutes would measure nothing.
+        # The rest of the call would measure nothing.
         crowd.post_all(self.cluster, "symbols/M0USDT/auction", [{"seconds": 1}])
         until(60, "the auction has begun to trade", lambda: crowd.trade_count(self.cluster, "M0") > 2)
         start = time.monotonic()
@@ -207,25 +214,25 @@ class ProtectedRun(Run):
         self.result["cascade"]["auctionSeconds"] = round(time.monotonic() - start, 2)
 
     def run_phases(self) -> None:
-        """Omits the phases that do not depend on the protection."""
+        """Omits the phases that do not depend on the stops."""
         self.crash()
 
 
 def main() -> None:
-    kinds = {kind.market: kind for kind in (Run, ProtectedRun)}
+    kinds = {kind.variant: kind for kind in (Run, AuctionRun)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data-dir", required=True)
-    parser.add_argument("--market", choices=kinds, help="measure only this kind of market")
+    parser.add_argument("--variant", choices=kinds, help="measure only this variant")
     options = parser.parse_args()
-    for market in [options.market] if options.market else kinds:
+    for variant in [options.variant] if options.variant else kinds:
         results = []
         for tenths, is_loaded in (1, False), (10, False), (10, True):
             folder = tempfile.mkdtemp(dir=options.data_dir)
             with Cluster(folder=folder, extra=crowd.FLAGS, own_session=False) as cluster:
-                results.append(kinds[market](cluster, tenths, is_loaded).measure())
+                results.append(kinds[variant](cluster, tenths, is_loaded).measure())
             print(json.dumps(results[-1]), flush=True)
         small, large, _ = results
-        print(json.dumps({"part": "crash", "market": market, "cpuRatios": {
+        print(json.dumps({"part": "crash", "variant": variant, "cpuRatios": {
             name: round(sum(large[name]["cpuSeconds"].values()) / sum(small[name]["cpuSeconds"].values()), 1)
             for name in ("cascade", "statement", "pages", "sweep") if name in large}}), flush=True)
 
