@@ -84,7 +84,8 @@ class Venue:
             self.maker.order("BTCUSDT", "SELL", price=f"{60_010 + level:.2f}", quantity=f"0.{level + 11}")
         # Without a trade there is no last price, and without two a candle has no height.
         for side, price in (("SELL", "59990"), ("BUY", "60010")):
-            self.maker.order("BTCUSDT", side, price=price, quantity="0.01", timeInForce="IOC")
+            self.maker.order("BTCUSDT", side, price=price, quantity="0.01", timeInForce="IOC",
+                             selfTradePreventionMode="NONE")
         cluster.wait_level()
 
     def change(self, path: str, body: dict) -> dict:

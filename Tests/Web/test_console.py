@@ -78,7 +78,7 @@ def list_market(console: Console) -> None:
     console.press("Review")
     console.confirm("List asset")
     console.press("List market", console.page)
-    console.fill(Tick_size="0", Step_size="1,234", Taker_fee="0,2 %", Anchor_price="5")
+    console.fill(Tick_size="0", Step_size="1,234", Taker_fee="0,2 %", Slippage_limit="2,5 %")
     console.press("Review")
     expect(console.dialog.locator(".control", has_text="Step size")).to_contain_text("Write either 1234 or 1.234.")
     console.fill(Step_size="0,01")
@@ -91,7 +91,7 @@ def list_market(console: Console) -> None:
     console.press("Review")
     expect(console.dialog).to_contain_text("DOTUSDT appears to customers as halted.")
     console.confirm("List market")
-    expect(console.row("markets", "DOT/USDT")).to_contain_text("Halted")
+    expect(console.row("markets", "DOT/USDT")).to_contain_text("Halted2.5 %")
 
 
 def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster: Cluster, tmp_path) -> None:

@@ -47,7 +47,7 @@ def finish_call(venue, seconds):
     venue.clock.finish_call(SYMBOL, 120)
 
 
-def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
+def test_a_coin_is_listed_refined_and_delisted(browser, context, venue):
     cluster, clock = venue.cluster, venue.clock
     console = Console(browser, cluster).with_token(cluster.token)
     row = console.row("markets", "SOL/USDT")
@@ -59,12 +59,9 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
     console.press("List market", console.page)
     console.fill(Tick_size="1", Step_size="0.01", Auction_length="600")
     console.press("Review")
-    expect(console.dialog).to_contain_text("Anchor price is missing")
-    console.fill(Anchor_price="100")
-    console.press("Review")
     console.confirm("List market")
     expect(row).to_contain_text("No orders cross")
-    expect(row).to_contain_text("Anchor 100 USDT")
+    expect(row).to_contain_text("10 %")
 
     buyer, seller, ada = (cluster.customer(name, SOL=1000, USDT=1_000_000) for name in ("buyer", "seller", "ada"))
     follow(clock, buyer, seller, ada)
@@ -77,8 +74,13 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
         expect(row).to_contain_text("SOL at 100 USDT")
         for view in (row, desk.page.get_by_role("timer")):
             expect(view).to_contain_text("left")
-        desk.place("BUY", "98", "1")
+        desk.page.get_by_label("Post only").check()
+        desk.place("BUY", "97", "1")
         desk.placed(1)
+        desk.page.locator(".orders").get_by_role("button", name="Change").click()
+        desk.page.get_by_role("dialog").get_by_label("Price", exact=True).fill("98")
+        desk.answer()
+        desk.told("Order changed")
         look(console, desk, "auction")
         with without_the_leader(cluster):
             finish_call(venue, 610)
@@ -87,20 +89,14 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
         desk.chart()
 
         console.press("Filters", row)
-        console.fill(Tick_size="0.25", Volatility_band="6 %", Minimum_price="99")
+        console.fill(Tick_size="0.25", Slippage_limit="6 %", Minimum_price="99")
         console.press("Review")
         expect(console.dialog).to_contain_text("Outside the new filters: 1 of")
         console.confirm("Save")
         cluster.wait_shown()
         seller.order(SYMBOL, "SELL", price="106.25", quantity=50)
         buyer.order(SYMBOL, "BUY", price="106.25", quantity=50)
-        expect(row).to_contain_text("Volatility halt")
-        expect(site).to_contain_text("Trading is paused after a large price move")
-        expect(site).to_contain_text("Indicative price 106.25 USDT")
-        look(console, desk, "volatility")
-        finish_call(venue, 130)
-        expect(row).to_contain_text("Trading")
-        expect(site).not_to_contain_text("Trading is paused")
+        expect(row).to_contain_text("Trading6 %")
         assert "106.25000000" in [trade["price"] for trade in buyer.trades(SYMBOL)]
 
         # The clock's steps can make the page's subscription fail repeatedly, and its next pause would be long.
@@ -125,7 +121,8 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
     for bot in bots:
         ended = {one["orderId"] for one in bot.customer.orders(SYMBOL) if one["status"] in ("FILLED", "EXPIRED")}
         assert len(bot.placed) > 5 and bot.placed <= ended
-    assert [one["expiryReason"] for one in ada.orders(SYMBOL)] == ["EXCHANGE_CANCELED"]
+    assert [(one["type"], one.get("expiryReason")) for one in ada.orders(SYMBOL)] == [
+        ("LIMIT_MAKER", None), ("LIMIT_MAKER", "EXCHANGE_CANCELED")]
     cluster.check_hashes()
     console.close()
     assert not desk.complaints, desk.complaints

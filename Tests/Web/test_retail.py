@@ -87,7 +87,7 @@ def test_exits_follow_their_entry_and_are_labelled(desk, venue, side, profit, lo
     page.locator(".ticket-go").click()
     count = bool(profit) + bool(loss)
     desk.placed(1 + count)
-    wanted = [f"{side.title()} 0.01 · Limit", f"{'Stop limit trigger' if loss else 'Take profit'} · after entry"]
+    wanted = [f"{side.title()} 0.01 · Limit", f"{'Stop trigger' if loss else 'Take profit'} · after entry"]
     until(30, lambda: page.evaluate("[...labels]"), lambda: all(
         text in page.evaluate("[...labels].join()") for text in wanted))
     if side == "BUY" and profit:
@@ -100,7 +100,7 @@ def test_exits_follow_their_entry_and_are_labelled(desk, venue, side, profit, lo
         venue.maker.order("BTCUSDT", closing, price=loss, quantity="0.02")
     desk.placed(0)
     assert [one["type"] for one in ada.orders("BTCUSDT") if one["status"] == "FILLED"] == [
-        "LIMIT", "STOP_LOSS_LIMIT" if loss else "LIMIT_MAKER"]
+        "LIMIT", "STOP_LOSS" if loss else "LIMIT_MAKER"]
 
 
 def test_an_unverified_customer_is_told_what_is_missing(desk, venue):

@@ -197,8 +197,7 @@ def test_triggers_are_edited_and_a_triggered_order_does_not_wait_again(desk: Des
     assert [one["orderId"] for one in trader.get("/api/v3/openOrders")] == [stop["orderId"]]
     edit(stop, Trigger_price=" 58 000,5 USDT")
     order = replacement()
-    assert (order["type"], order["stopPrice"], order["price"]) == (
-        "STOP_LOSS_LIMIT", "58000.50000000", "52200.45000000")
+    assert (order["type"], order["stopPrice"], order["price"]) == ("STOP_LOSS", "58000.50000000", "0.00000000")
     trader.cancel("BTCUSDT", orderId=order["orderId"])
 
     trailing = trader.order("BTCUSDT", "SELL", "STOP_LOSS", quantity="0.1", trailingDelta=150)
@@ -207,14 +206,14 @@ def test_triggers_are_edited_and_a_triggered_order_does_not_wait_again(desk: Des
     edit(trailing, Trailing_distance="2,25 %")
     order = replacement()
     assert (order["trailingDelta"], order["stopPrice"]) == (225, "0.00000000")
-    assert order["type"] == "STOP_LOSS_LIMIT" and 52_700 < float(order["price"]) < 52_800, "it has a worst price now"
+    assert (order["type"], order["price"]) == ("STOP_LOSS", "0.00000000")
     trader.cancel("BTCUSDT", orderId=order["orderId"])
 
     limit = trader.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", quantity="0.1", stopPrice="60000",
                          price="65000")
     row(desk, limit).get_by_role("button", name="Change").click()
     expect(dialog.get_by_label("Trigger price")).to_be_visible()
-    venue.maker.order("BTCUSDT", "SELL", price="59990", quantity="0.01", timeInForce="IOC")
+    venue.customer().order("BTCUSDT", "SELL", price="59990", quantity="0.01", timeInForce="IOC")
     expect(row(desk, limit)).to_contain_text("Triggered")
     edit(limit, Trigger_price="59000")
     desk.told("The order has triggered in the meantime")

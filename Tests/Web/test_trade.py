@@ -55,7 +55,8 @@ def test_every_kind_of_order_is_placed(desk: Desk, venue: Venue) -> None:
     desk.told("Sell 0.05 BTC/USDT · Trail 1.5 %")
     desk.told("Sell 0.05 BTC/USDT at 72,000.00, or at 55,990.00 when the price reaches 56,000.00")
     types = sorted(order["type"] for order in customer.get("/api/v3/openOrders"))
-    assert types == ["LIMIT", "LIMIT_MAKER", *["STOP_LOSS_LIMIT"] * 4, *["TAKE_PROFIT_LIMIT"] * 2]
+    assert types == ["LIMIT", "LIMIT_MAKER", *["STOP_LOSS"] * 2, *["STOP_LOSS_LIMIT"] * 2, "TAKE_PROFIT",
+                     "TAKE_PROFIT_LIMIT"]
     trailing = [order for order in customer.get("/api/v3/openOrders") if order.get("trailingDelta")]
     assert [order["trailingDelta"] for order in trailing] == [150]
 

@@ -14,7 +14,9 @@ const marketWith = (changes) =>
     baseAsset: 'LTC',
     quoteAsset: 'EUR',
     status: 'TRADING',
+    baseAssetPrecision: 8,
     quoteAssetPrecision: 8,
+    slippageLimit: '0.1',
     orderTypes: ['LIMIT'],
     filters: [
       { filterType: 'PRICE_FILTER', tickSize: '0.01' },
@@ -24,8 +26,9 @@ const marketWith = (changes) =>
     ...changes,
   });
 
-function bookOf(bids, asks) {
+function bookOf(bids, asks, last = units('80')) {
   const book = new Book();
+  book.mark.follow(last, 0);
   book.load(1, bids, asks);
   return book;
 }
@@ -46,15 +49,16 @@ test('no split of the order into trades is worse than the quote', () => {
     const { worst, isWhole } = book.meet(quote.side, { amount: quote.amount }, ONE);
     assert.ok(isWhole && (isBuying ? worst <= quote.price : worst >= quote.price), 'the present book fills it');
 
-    let [paid, got] = [0n, 0n];
+    const up = (value, by) => (value + by - 1n) / by;
+    let [paid, gross] = [0n, 0n];
     for (let left = quote.amount; left; ) {
       const part = (1n + below(round % 3 ? left / step : 1n)) * step;
-      const total = ((quote.price * part) / ONE / unit) * unit;
-      const [gross, least] = isBuying ? [part, 1n] : [total, unit];
-      paid += isBuying ? total : part;
-      got += gross - ((gross * rate) / ONE / least) * least;
+      paid += isBuying ? up(quote.price * part, ONE * unit) * unit : part;
+      gross += isBuying ? part : ((quote.price * part) / ONE / unit) * unit;
       left -= part;
     }
+    const least = isBuying ? 1n : unit;
+    const got = gross - up(gross * rate, ONE * least) * least;
     assert.ok(paid <= quote.pays && got >= quote.gets, `round ${round}`);
     assert.ok(got * 98n <= quote.gets * 100n, `round ${round} promises too little`);
   }
@@ -67,8 +71,17 @@ test('an amount that cannot be converted names its cause', () => {
     [fault('LTC', '1'), fault('EUR', '200000'), fault('EUR', '4'), fault('EUR', '0.01'), fault('EUR', '100000')],
     ['liquidity', 'liquidity', 'worth', 'worth', 'most'],
   );
-  const cheap = bookOf([[units('1.5'), units('100')]], []);
-  assert.equal(quoteOf(marketWith({ quoteAssetPrecision: 2 }), cheap, 'LTC', units('10'), 0n).fault, 'rounding');
+  const cheap = bookOf([[units('1.5'), units('100')]], [[units('1.51'), units('100')]], units('1.5'));
+  for (const from of ['LTC', 'EUR']) {
+    assert.equal(quoteOf(marketWith({ quoteAssetPrecision: 2 }), cheap, from, units('10'), 0n).fault, 'rounding');
+  }
+});
+
+test('a conversion stays within the slippage limit of the mark', () => {
+  const sale = (bid, last) =>
+    quoteOf(marketWith({}), bookOf([[units(bid), units('900')]], [], units(last)), 'LTC', units('900'), 0n);
+  assert.deepEqual([sale('0.01', '80').fault, sale('0.01', '0').fault], ['liquidity', 'liquidity']);
+  assert.equal(sale('72.05', '80').price, units('72'));
 });
 
 test('a delisted market is not offered', () => {

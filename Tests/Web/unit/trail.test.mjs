@@ -51,6 +51,8 @@ test('typed text cannot pose as more of the sentence', () => {
 
 test('records of older and newer releases are shown whole', () => {
   assert.equal(sentence('deposit.hold', 'note=ticket-12'), 'Held a deposit. Note: “ticket-12”');
+  const old = sentence('symbol.protect', 'symbol=BTCUSDT anchorPrice=60100 volatilityBand=0.05');
+  assert.match(old, /^Protected BTCUSDT around 60100\./);
   const { sentence: unknown, rest } = describe('of.later', 'someField=<b>=1');
   assert.deepEqual([unknown, rest[0].label, rest[0].value], ['of.later.', 'Some field', '<b>=1']);
 });

@@ -1,4 +1,4 @@
-// book: a copy of the order book that follows its changes without a gap.
+// book: a copy of the order book that follows its changes without a gap, and the market's mark.
 //
 // Invariants: prices are sorted from the best on, each once, no amount is 0; `id` is the last change that is in it.
 // Not here: where changes come from (market/feed).
@@ -79,10 +79,35 @@ export class Side {
   }
 }
 
+/** An estimate of the exchange's mark, which the API does not publish (docs/reference/price-protection.md). */
+export class Mark {
+  /** @param {{ price: bigint, time: number }[]} [tape] the latest trades, newest first */
+  constructor(tape = []) {
+    /** It is 0 until the first trade. */
+    this.price = 0n;
+    /** The market price, towards which it moves by 2 % a second. */
+    this.target = 0n;
+    this.time = 0;
+    for (const { price, time } of [...tape].reverse()) this.follow(price, time);
+  }
+
+  /** @param {bigint} target the market price from now on @param {number} time in milliseconds */
+  follow(target, time) {
+    for (; this.price !== this.target && this.time + 1000 <= time; this.time += 1000) {
+      const [gap, step] = [this.target - this.price, this.price / 50n || 1n];
+      this.price += gap > step ? step : gap < -step ? -step : gap;
+    }
+    if (this.price === this.target || time < this.time) this.time = time;
+    this.target = target;
+    this.price ||= target;
+  }
+}
+
 export class Book {
   id = 0;
   bids = new Side(true);
   asks = new Side(false);
+  mark = new Mark();
 
   clear() {
     this.id = 0;
@@ -127,6 +152,27 @@ export class Book {
     for (const [price, amount] of asks) this.asks.set(price, amount);
     this.id = last;
     return true;
+  }
+
+  /**
+   * Returns the price from which the slippage limit of a market order counts, or 0 if there is none.
+   * @param {'BUY' | 'SELL'} side
+   */
+  markFor(side) {
+    const { price, target } = this.mark;
+    if (!price) return this.bids.prices[0] && this.asks.prices[0] ? (this.middle ?? 0n) : 0n;
+    // The exchange's mark can be ahead of the estimate, so the stricter price counts.
+    return price < target === (side === 'BUY') ? price : target;
+  }
+
+  /**
+   * Lets a higher best bid raise the market price, and a lower best ask lower it.
+   * @param {number} time
+   */
+  followQuotes(time) {
+    const { target } = this.mark;
+    const [bid = target, ask = target] = [this.bids.prices[0], this.asks.prices[0]];
+    if (target) this.mark.follow(bid > target ? bid : ask < target ? ask : target, time);
   }
 
   /** The price between the best two, or the only best one. */

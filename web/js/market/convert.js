@@ -5,7 +5,8 @@
 // Not here: the form (pages/convert).
 
 import { ONE, floor, over, times } from '../core/decimal.js';
-import { amountFault, isWorthy } from './rules.js';
+import { slipped, tighter } from './draft.js';
+import { amountFault, commission, isWorthy } from './rules.js';
 
 /** The part by which the price may move before the confirmation. Otherwise most quotes of a busy market fail. */
 const TOLERANCE = ONE / 500n;
@@ -37,19 +38,22 @@ export function quoteOf(market, book, from, spend, rate) {
   const isBuying = from === market.quote;
   const side = isBuying ? 'BUY' : 'SELL';
   const { worst, isWhole } = book.meet(side, isBuying ? { total: spend, step } : { amount: floor(spend, step) }, ONE);
-  if (!isWhole) return { fault: 'liquidity' };
+  const allowed = slipped(market, side, book.markFor(side));
+  if (!isWhole || !allowed || tighter(side, worst, allowed) !== worst) return { fault: 'liquidity' };
   const margin = floor(times(worst, TOLERANCE), tick);
-  const price = isBuying ? worst + margin : worst - margin;
+  const price = tighter(side, isBuying ? worst + margin : worst - margin, allowed);
   const unit = ONE / 10n ** BigInt(market.quoteDecimals);
-  const amount = floor(isBuying ? over(floor(spend, unit), price) : spend, step);
+  // Each trade's total rounds against the taker, and each step of the amount may be a trade of its own.
+  const exact = price * step;
+  const each = (isBuying ? -floor(-exact, unit * ONE) : floor(exact, unit * ONE)) / ONE;
+  if ((isBuying ? each * ONE - exact : exact - each * ONE) * 50n > exact) return { fault: 'rounding' };
+  const amount = isBuying ? (spend / each) * step : floor(spend, step);
   if (!isWorthy(market, price, amount)) return { fault: 'worth', value: market.worth };
   const [fault, value] = amount ? (amountFault(market, amount) ?? []) : ['least', market.least || step];
   if (fault) return { fault, value };
-  // Each trade's total is rounded down, and each step of the amount may be a trade of its own.
-  const gross = isBuying ? amount : (amount / step) * floor(times(price, step), unit);
-  if (!isBuying && gross * 50n < times(price, amount) * 49n) return { fault: 'rounding' };
-  const fee = rate > 0n ? floor(times(gross, rate), isBuying ? 1n : unit) : 0n;
-  const pays = isBuying ? floor(times(price, amount), unit) : amount;
+  const total = (amount / step) * each;
+  const [pays, gross] = isBuying ? [total, amount] : [amount, total];
+  const fee = commission(market, isBuying, gross, rate);
   const average = over(book.meet(side, { amount }, ONE).total, amount);
   return { side, price, amount, pays, gets: gross - fee, fee, average };
 }

@@ -1,9 +1,8 @@
-// draft: an order as people have it in mind, and the request that says so.
+// draft: an order as people have it in mind, its worst price, and what is wrong with it.
 //
-// Invariant: every request has a limit price, unless the exchange sets one when the order triggers.
-// Not here: fields and texts (views/ticket), sending (market/account).
+// Not here: fields and texts (views/ticket), the request (market/exits), sending (market/trade).
 
-import { ONE, floor, plain, times } from '../core/decimal.js';
+import { ONE, floor, times } from '../core/decimal.js';
 import { amountFault, isWorthy, priceFault } from './rules.js';
 
 /**
@@ -26,10 +25,11 @@ import { amountFault, isWorthy, priceFault } from './rules.js';
  * @property {string} force
  * @property {bigint} shown of an iceberg: the part that others see
  * @property {bigint} [worst] the limit of a kind without a price field (see `bounded`); 0 if the market has no price
- * @property {boolean} [isLimitedLater] a protected market sets that limit, when the order triggers
- * @property {(params: Record<string, string>) => ReturnType<typeof requestOf>} [asList] adds the order's exits
+ *   for it
+ * @property {(params: Record<string, string>) => Request} [asList] adds the order's exits
  *
  * @typedef {import('./rules.js').Market} Market
+ * @typedef {{ path: string, params: Record<string, string> }} Request
  * @typedef {{ field: string, fault: string, value?: bigint }} Fault
  */
 
@@ -50,7 +50,7 @@ export const FIELDS = {
 };
 
 /** @type {Record<Kind, string>} */
-const TYPES = {
+export const TYPES = {
   limit: 'LIMIT',
   market: 'MARKET',
   stopLimit: 'STOP_LOSS_LIMIT',
@@ -68,21 +68,30 @@ const TOLERANCE = ONE / 200n;
 const REACH = ONE / 20n;
 
 /**
- * Returns how far beyond its trigger a stop may trade, as a part of one. A protected market has the same rule.
- * @param {Market} market
- */
-export const stopMargin = (market) => 2n * market.band || ONE / 10n;
-
-/**
  * Returns the valid price that is at most `part` worse than `price`, or 0 without a price.
  * @param {Market} market @param {'BUY' | 'SELL'} side @param {bigint} price @param {bigint} part
  */
-export function beyond({ tick, lowest, highest }, side, price, part) {
+function beyond({ tick, lowest, highest }, side, price, part) {
   if (price <= 0n) return 0n;
   const [up, down, least] = [price + times(price, part), price - times(price, part), lowest || 1n];
   if (side === 'BUY') return floor(highest && up > highest ? highest : up, tick);
   return -floor(down > least ? -down : -least, tick);
 }
+
+/**
+ * Returns the price at the slippage limit from `price`, as the exchange computes it, or 0 without a price.
+ * @param {Market} market @param {'BUY' | 'SELL'} side @param {bigint} price
+ */
+export function slipped({ tick, slippage }, side, price) {
+  if (price <= 0n) return 0n;
+  const part = times(price, slippage);
+  const distance = part > tick ? part : tick;
+  if (side === 'BUY') return floor(price + distance, tick);
+  return price > distance ? -floor(distance - price, tick) : tick;
+}
+
+/** @param {'BUY' | 'SELL'} side @param {bigint} a @param {bigint} b */
+export const tighter = (side, a, b) => (a < b === (side === 'BUY') ? a : b);
 
 /**
  * Returns the worst price of a stop without a price of its own. The trigger of a trailing stop only improves, so its
@@ -91,7 +100,7 @@ export function beyond({ tick, lowest, highest }, side, price, part) {
  */
 export function stopLimit({ side, stop, trail }, market, last) {
   const distance = ((stop || last) * BigInt(trail)) / 10_000n;
-  return beyond(market, side, (stop || last) + (side === 'BUY' ? distance : -distance), stopMargin(market));
+  return slipped(market, side, (stop || last) + (side === 'BUY' ? distance : -distance));
 }
 
 /**
@@ -102,15 +111,13 @@ export function stopLimit({ side, stop, trail }, market, last) {
 export function bounded(draft, market, book, last) {
   const { kind, side, total } = draft;
   if (FIELDS[kind].includes('price')) return draft;
-  if (kind !== 'market') {
-    const worst = draft.stop || draft.trail ? stopLimit(draft, market, last) : 0n;
-    // A fixed limit would stay behind while the trigger follows the price.
-    return { ...draft, worst, isLimitedLater: kind === 'trail' && market.band > 0n };
-  }
-  const limit = beyond(market, side, (side === 'BUY' ? book.asks : book.bids).prices[0] ?? 0n, REACH);
+  if (kind !== 'market') return { ...draft, worst: draft.stop || draft.trail ? stopLimit(draft, market, last) : 0n };
+  const best = (side === 'BUY' ? book.asks : book.bids).prices[0] ?? 0n;
+  const allowed = slipped(market, side, book.markFor(side));
+  if (!best || !allowed || tighter(side, best, allowed) !== best) return { ...draft, worst: 0n };
+  const limit = tighter(side, beyond(market, side, best, REACH), allowed);
   const met = book.meet(side, { ...sizeOf(draft, market), limit }, ONE);
-  const near = beyond(market, side, met.worst, TOLERANCE);
-  const worst = near > limit === (side === 'BUY') ? limit : near;
+  const worst = tighter(side, beyond(market, side, met.worst, TOLERANCE), limit);
   // A purchase must not cost more than its total at any price that it allows.
   const amount = !total ? draft.amount : side === 'BUY' ? affordable(market, total, worst) : met.amount;
   return { ...draft, worst, amount };
@@ -129,52 +136,6 @@ export function kindsOf(market) {
       (kind !== 'pair' || market.hasPairs) &&
       (kind !== 'iceberg' || market.hasIcebergs),
   );
-}
-
-/**
- * The request that places an order under an id of its own.
- * @param {Draft} draft @param {Market} market @param {string} id
- * @returns {{ path: string, params: Record<string, string> }}
- */
-export function requestOf(draft, market, id) {
-  const { kind, side } = draft;
-  /** @type {Record<string, string>} */
-  const params = { symbol: market.symbol, side };
-  if (kind === 'pair') {
-    return { path: '/api/v3/orderList/oco', params: { ...params, ...pairOf(draft), listClientOrderId: id } };
-  }
-  params.type = kind === 'limit' && draft.isPostOnly ? 'LIMIT_MAKER' : TYPES[kind];
-  params.quantity = plain(draft.amount);
-  if (FIELDS[kind].includes('price')) {
-    params.price = plain(draft.price);
-    if (params.type !== 'LIMIT_MAKER') params.timeInForce = draft.force;
-  } else if (!draft.isLimitedLater) {
-    params.type = kind === 'market' ? 'LIMIT' : `${params.type}_LIMIT`;
-    params.price = plain(draft.worst ?? 0n);
-    params.timeInForce = kind === 'market' ? 'IOC' : 'GTC';
-  }
-  if (FIELDS[kind].includes('stop')) params.stopPrice = plain(draft.stop);
-  if (kind === 'trail') params.trailingDelta = String(draft.trail);
-  if (kind === 'iceberg') params.icebergQty = plain(draft.shown);
-  params.newClientOrderId = id;
-  return draft.asList?.(params) ?? { path: '/api/v3/order', params };
-}
-
-/**
- * Selling, the limit stands above the market and the stop below; buying the other way round.
- * @param {Draft} draft
- */
-function pairOf({ side, amount, price, stop, below }) {
-  const [limit, loss] = side === 'SELL' ? ['above', 'below'] : ['below', 'above'];
-  return {
-    quantity: plain(amount),
-    [`${limit}Type`]: 'LIMIT_MAKER',
-    [`${limit}Price`]: plain(price),
-    [`${loss}Type`]: 'STOP_LOSS_LIMIT',
-    [`${loss}StopPrice`]: plain(stop),
-    [`${loss}Price`]: plain(below),
-    [`${loss}TimeInForce`]: 'GTC',
-  };
 }
 
 /**

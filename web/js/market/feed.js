@@ -7,13 +7,15 @@
 
 import { units } from '../core/decimal.js';
 import { calmly } from '../core/time.js';
-import { read, reloader, setClock } from '../net/cluster.js';
+import { now, read, reloader, setClock } from '../net/cluster.js';
 import { Unanswered } from '../net/request.js';
 import { keepSocket } from '../net/socket.js';
+import { Mark } from './book.js';
 import { candleOf, carry, put, toldCandle } from './candles.js';
+import { dealOf } from './orders.js';
 import { marketOf } from './rules.js';
 import { choose, store } from './state.js';
-import { fetchTickers, followMarkets, takeTickers, viewers } from './venue.js';
+import { fetchTickers, followMarkets, takeIndication, takeTickers, viewers } from './venue.js';
 
 const { state, mark, markStreamed } = store;
 
@@ -90,6 +92,7 @@ export function show(symbol) {
   if (!market || market === state.market) return;
   state.market = market;
   state.book.clear();
+  state.book.mark = new Mark();
   state.indication = undefined;
   state.tape = [];
   state.candles = [];
@@ -174,12 +177,6 @@ function take(stream, data) {
   }
 }
 
-/** @param {{ price: string | null, volume: string, remainingTime: number }} event */
-function takeIndication({ price, volume, remainingTime: remaining }) {
-  state.indication = { price: units(price ?? '0'), volume: units(volume), remaining, received: performance.now() };
-  mark('indication');
-}
-
 /** Compares everything with what a node has now. */
 const refresh = reloader(async () => {
   const onloaded = socket?.loading();
@@ -193,7 +190,9 @@ const refresh = reloader(async () => {
 /** @param {any} change */
 function takeDepth(change) {
   if (held) return void held.push(change);
-  if (state.book.change(change.U, change.u, pairs(change.b), pairs(change.a))) return markStreamed('book');
+  const follows = state.book.change(change.U, change.u, pairs(change.b), pairs(change.a));
+  state.book.followQuotes(now());
+  if (follows) return markStreamed('book');
   held = [change];
   void refresh();
 }
@@ -214,20 +213,19 @@ async function fetchBook() {
     const waiting = held ?? [];
     held = undefined;
     for (const change of waiting) takeDepth(change);
+    state.book.followQuotes(now());
     return mark('book');
   }
 }
 
 // MARK: Trades and candles
 
-/** @param {any} one an aggregate trade @returns {import('./state.js').Deal} */
-const dealOf = (one) => ({ id: one.l, price: units(one.p), amount: units(one.q), time: one.T, isSale: one.m });
-
 /** @param {any} event */
 function takeDeal(event) {
   const deal = dealOf(event);
   if (deal.id <= (state.tape[0]?.id ?? -1)) return;
   state.tape.unshift(deal);
+  state.book.mark.follow(deal.price, now());
   if (state.tape.length > TAPE) state.tape.length = TAPE;
   const ticker = state.tickers.get(event.s);
   if (ticker) ticker.last = deal.price;
@@ -242,7 +240,9 @@ async function fetchTape() {
   const known = new Set(body.map((/** @type {any} */ one) => one.l));
   const newer = state.tape.filter((deal) => !known.has(deal.id) && deal.id > (body.at(-1)?.l ?? -1));
   state.tape = [...newer, ...body.map(dealOf).reverse()].slice(0, TAPE);
-  mark('tape', 'tickers');
+  state.book.mark = new Mark(state.tape);
+  state.book.followQuotes(now());
+  mark('tape', 'tickers', 'book');
 }
 
 /** @param {number} [before] older ones than this @returns {Promise<number>} how many were found */

@@ -90,6 +90,9 @@ export function reportedOrder(report) {
   };
 }
 
+/** @param {any} one an aggregate trade @returns {import('./state.js').Deal} */
+export const dealOf = (one) => ({ id: one.l, price: units(one.p), amount: units(one.q), time: one.T, isSale: one.m });
+
 /** @param {Order} order */
 export const isOpen = (order) =>
   order.status === 'NEW' || order.status === 'PARTIALLY_FILLED' || order.status === 'PENDING_NEW';

@@ -1,4 +1,4 @@
-// range: fits the worst price of an order into the market's PERCENT_PRICE filters, which would reject it otherwise.
+// range: fits the worst price of a market order into the PERCENT_PRICE filters, which would reject it otherwise.
 //
 // Invariant: the order never gets a worse price than the one that the customer has seen.
 // Not here: choosing the worst price (market/draft).
@@ -15,19 +15,14 @@ import { read } from '../net/cluster.js';
  * @returns {Draft}
  */
 export function fitted(draft, market, reference) {
-  const { side, worst = 0n, stop } = draft;
+  const { side, worst = 0n } = draft;
   const [down, up] = market.range[side];
   if (!reference || !worst) return draft;
   const [low, high] = [-floor(-times(reference, down), market.tick), floor(times(reference, up), market.tick)];
   const isAbove = up > 0n && worst > high;
   if (worst >= low && !isAbove) return draft;
-  // The exchange gives such a stop the same limit when it triggers, whatever the filters are.
-  if (market.band && draft.kind !== 'market') return { ...draft, isLimitedLater: true };
-  const edge = isAbove ? high : low;
-  const isTighter = isAbove === (side === 'BUY');
-  const isReached = !stop || (side === 'BUY' ? edge >= stop : edge <= stop);
-  // Otherwise no price would do, and the exchange says so.
-  return isTighter && isReached ? { ...draft, worst: edge } : draft;
+  // If the edge is a worse price, no price would do, and the exchange says so.
+  return isAbove === (side === 'BUY') ? { ...draft, worst: isAbove ? high : low } : draft;
 }
 
 /**
@@ -35,7 +30,7 @@ export function fitted(draft, market, reference) {
  * @param {Draft} draft @param {Market} market
  */
 export async function admitted(draft, market) {
-  if (!draft.worst || draft.isLimitedLater || !market.range[draft.side].some(Boolean)) return draft;
+  if (draft.kind !== 'market' || !market.range[draft.side].some(Boolean)) return draft;
   const query = new URLSearchParams({ symbol: market.symbol });
   const answer = await read(`/api/v3/referencePrice?${query}`).catch(() => undefined);
   return fitted(draft, market, units(answer?.body.referencePrice ?? '0'));

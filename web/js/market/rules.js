@@ -2,7 +2,7 @@
 //
 // Not here: the exchange's own checks, which decide.
 
-import { decimalsOf, floor, times, units } from '../core/decimal.js';
+import { ONE, decimalsOf, floor, times, units } from '../core/decimal.js';
 
 /**
  * @typedef {object} Market
@@ -10,7 +10,7 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {string} base
  * @property {string} quote
  * @property {string} status as in exchangeInfo
- * @property {{ reason: string, running: boolean, startTime: number }} [auction] the running or planned call
+ * @property {{ running: boolean, startTime: number }} [auction] the running or planned call
  * @property {number} [delistTime]
  * @property {boolean} isOpen whether it accepts orders
  * @property {boolean} isListed
@@ -18,7 +18,8 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {bigint} step
  * @property {bigint} lowest the smallest price
  * @property {bigint} highest the largest price, or 0
- * @property {bigint} band the volatility band of a protected market, as a part of one; otherwise 0
+ * @property {bigint} slippage the slippage limit, as a part of one
+ * @property {boolean} limitsStops false below behaviour version 24, where the site must send a stop's limit itself
  * @property {Record<'BUY' | 'SELL', bigint[]>} range the lowest and the highest limit price, as multiples of the
  *   reference price; 0: none
  * @property {bigint} least the smallest amount
@@ -26,6 +27,7 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {bigint} worth the smallest total
  * @property {number} priceDecimals
  * @property {number} amountDecimals
+ * @property {number} baseDecimals of the asset itself
  * @property {number} quoteDecimals of the money itself
  * @property {Set<string>} types
  * @property {boolean} hasPairs one order cancels another
@@ -62,13 +64,15 @@ export function marketOf(one) {
     step,
     lowest: units(filters.PRICE_FILTER.minPrice ?? '0'),
     highest: units(filters.PRICE_FILTER.maxPrice ?? '0'),
-    band: units(one.volatilityBand ?? '0'),
+    slippage: units(one.slippageLimit ?? '0.1'),
+    limitsStops: !!one.slippageLimit,
     range: { BUY: range('bid'), SELL: range('ask') },
     least: units(filters.LOT_SIZE.minQty),
     most: units(filters.LOT_SIZE.maxQty),
     worth: units(filters.NOTIONAL?.minNotional ?? filters.MIN_NOTIONAL?.minNotional ?? '0'),
     priceDecimals: decimalsOf(tick),
     amountDecimals: decimalsOf(step),
+    baseDecimals: one.baseAssetPrecision,
     quoteDecimals: one.quoteAssetPrecision,
     types: new Set(one.orderTypes),
     hasPairs: one.ocoAllowed,
@@ -83,6 +87,19 @@ export function marketOf(one) {
 /** @param {any[]} rates in the format of `asset/tradeFee` @returns {import('./state.js').Fees} */
 export const feesOf = (rates) =>
   new Map(rates.map((one) => [one.symbol, { maker: units(one.makerCommission), taker: units(one.takerCommission) }]));
+
+/**
+ * Returns an order's commission, which rounds up to a unit of the asset received.
+ * @param {Market} market @param {boolean} isBuying @param {bigint} received @param {bigint} rate
+ */
+export function commission(market, isBuying, received, rate) {
+  // A rebate is paid in the other asset, so it does not change the amount received.
+  if (rate <= 0n) return 0n;
+  const unit = ONE / 10n ** BigInt(isBuying ? market.baseDecimals : market.quoteDecimals);
+  // One unit of an indivisible asset could be the whole purchase.
+  const way = isBuying && unit === ONE ? 1n : -1n;
+  return (way * floor(way * received * rate, unit * ONE)) / ONE;
+}
 
 /**
  * What is wrong with a price; `undefined` if nothing.

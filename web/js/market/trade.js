@@ -3,14 +3,13 @@
 // An order has its id before it is sent, and keeps it: whatever dies on the way, it is placed once or not at all. What
 // is not known yet is also noted in the tab, without anything secret, so that a page that was loaded anew goes on to
 // ask.
-// Not here: the request (market/draft), changes (market/amend), repeating it (net/outcome), texts (views/).
+// Not here: the request (market/exits), changes (market/amend), repeating it (net/outcome), texts (views/).
 
 import { plain, units } from '../core/decimal.js';
 import { reloader } from '../net/cluster.js';
 import { Unknown, randomHex, sendChange } from '../net/outcome.js';
 import { Refused } from '../net/request.js';
 import { load, query } from './account.js';
-import { requestOf } from './draft.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -52,10 +51,11 @@ function turn(sent, now) {
 /**
  * Places an order. If the outcome is unknown, the search goes on, and `onfound` receives its result.
  * @param {import('./draft.js').Draft} draft @param {import('./rules.js').Market} market
+ * @param {typeof import('./exits.js').requestOf} requestOf is passed in, because the first load does not need it
  * @param {(sent: Sent, outcome: Outcome) => void} onfound
  * @returns {Promise<Outcome>}
  */
-export async function place(draft, market, onfound) {
+export async function place(draft, market, requestOf, onfound) {
   const { session } = state;
   if (!session) throw new Error('not logged in');
   const id = newID();

@@ -1,5 +1,5 @@
 // venue: follows the whole venue: sign-up options, announcements, fees, and each market's status, rules and ticker.
-// Not here: the streams, and the shown market's data (market/feed).
+// Not here: the streams, and the shown market's book and trades (market/feed).
 
 import { units } from '../core/decimal.js';
 import { now, read, reloader } from '../net/cluster.js';
@@ -34,10 +34,17 @@ export async function fetchRates() {
   return body;
 }
 
-/** Keeps the status and rules of the markets current. */
+/** Keeps the status and rules of the markets current, and the mark of the shown one. */
 export function followMarkets() {
   setInterval(() => void refreshMarkets(), PAUSE);
   setTimeout(pollStatus, STATUS_INTERVAL);
+  setInterval(advanceMark, 1000);
+}
+
+function advanceMark() {
+  const { price, target } = state.book.mark;
+  state.book.mark.follow(target, now());
+  if (price !== target) mark('book');
 }
 
 /** Detects that the shown market has changed. It asks for a ticker, which weighs a tenth of exchangeInfo. */
@@ -55,6 +62,14 @@ async function pollStatus() {
     if (hasOtherStatus || hasFinerTick || isCalling !== !!market.auction?.running) await refreshMarkets();
   }
   setTimeout(pollStatus, STATUS_INTERVAL);
+}
+
+/** @param {{ running: boolean, price: string | null, volume: string, remainingTime: number }} event */
+export function takeIndication({ running, price, volume, remainingTime: remaining }) {
+  const received = performance.now();
+  state.indication = running ? { price: units(price ?? '0'), volume: units(volume), remaining, received } : undefined;
+  if (!running) void refreshMarkets();
+  mark('indication');
 }
 
 async function refreshMarkets() {

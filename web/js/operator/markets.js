@@ -1,4 +1,4 @@
-// markets: lists assets and markets, and changes their filters, protection and fees.
+// markets: lists assets and markets, and changes their filters and fees.
 // Not here: their status (schedule), networks and withdrawal limits (settings).
 
 import { el } from '../core/dom.js';
@@ -6,10 +6,10 @@ import { desk } from '../text/operator-desk.js';
 import { schedule } from '../text/operator-schedule.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { Refused, read, write } from './api.js';
+import { read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
-import { action, actions, badge, button, field, filters, number } from './parts.js';
+import { action, actions, button, field, filters, number } from './parts.js';
 import { auctionAction, delistAction, haltAction, pair, statusCell } from './schedule.js';
 import { percent } from './values.js';
 
@@ -47,7 +47,7 @@ function editFilters(market) {
       ...[spec('tickSize', quote), spec('stepSize', base), spec('minPrice', quote), spec('maxPrice', quote)],
       ...[spec('minQuantity', base), spec('maxQuantity', base), spec('minNotional', quote), spec('maxNotional', quote)],
       ...[spec('marketMaxQuantity', base), spec('maxOpenOrders')],
-      { ...spec('volatilityBand'), kind: 'percent', zero: w.noBand, hint: w.bandHint },
+      { ...spec('slippageLimit'), kind: 'percent', hint: w.slippageHint },
     ],
     review: 'changes',
     async effect(_, changed) {
@@ -88,44 +88,10 @@ function editFees(market) {
 }
 
 /** @param {import('./forms.js').Values} values @returns {object} the request that lists a market */
-const listing = ({ 'auction.seconds': seconds, 'auction.at': at, protect, 'protect.price': price, ...rest }) => ({
+const listing = ({ 'auction.seconds': seconds, 'auction.at': at, ...rest }) => ({
   ...rest,
-  ...(protect ? { protect: { price } } : {}),
   ...(seconds === undefined && !at ? { halted: true } : { auction: { seconds, at } }),
 });
-
-/** @param {Market} market */
-const isProtected = (market) => Number(market.volatilityBand) > 0;
-
-/** @param {Market} market */
-function protectionCell(market) {
-  if (!isProtected(market)) return badge(w.unprotected);
-  const anchor = Number(market.anchorPrice) ? w.anchor(`${number(market.anchorPrice)} ${market.quote}`) : w.noAnchor;
-  const lines = [w.band(percent(market.volatilityBand)), anchor].map((line) => el('div', { class: 'soft' }, line));
-  return el('div', { class: 'lines' }, w.protected, ...lines);
-}
-
-/** @param {Market} market */
-function protect(market) {
-  const verb = isProtected(market) ? w.setAnchor : w.protect;
-  confirm({
-    title: `${verb}: ${pair(market)}`,
-    text: isProtected(market) ? w.anchorText : w.protectText,
-    fields: [
-      {
-        name: 'price',
-        label: w.anchorPrice,
-        kind: 'amount',
-        unit: market.quote,
-        isOptional: !isProtected(market),
-        hint: isProtected(market) ? undefined : w.priceHint,
-      },
-    ],
-    review: 'all',
-    yes: verb,
-    change: (values) => write(`symbols/${market.name}/protect`, values),
-  });
-}
 
 async function addMarket() {
   const options = await assetOptions();
@@ -147,14 +113,12 @@ async function addMarket() {
         isOptional: true,
         hint: w.notionalHint,
       },
-      { name: 'protect', label: w.protectMarket, kind: 'flag', value: true, hint: w.protectText },
       {
-        name: 'protect.price',
-        label: w.anchorPrice,
-        kind: 'amount',
-        unitFrom: 'quote',
+        name: 'slippageLimit',
+        label: w.filters.slippageLimit,
+        kind: 'percent',
         isOptional: true,
-        hint: w.listingPriceHint,
+        hint: w.defaultSlippageHint,
       },
       {
         name: 'auction.seconds',
@@ -166,10 +130,7 @@ async function addMarket() {
       { name: 'auction.at', label: schedule.start, kind: 'time', isOptional: true, hint: schedule.nowHint },
     ],
     review: 'all',
-    effect(values) {
-      if (values.protect && !values['protect.price']) throw new Refused(400, `protect.price ${w.priceMissing}`);
-      return w.addEffect(values.base + values.quote, 'auction' in listing(values), values.protect);
-    },
+    effect: (values) => w.addEffect(values.base + values.quote, 'auction' in listing(values)),
     yes: w.add,
     change: (values) => write('symbols', listing(values)),
   });
@@ -207,16 +168,12 @@ export function markets(isShort = false) {
       if (isShort) return [...first, status];
       return [
         ...first,
-        protectionCell(market),
+        Number(market.slippageLimit) ? percent(market.slippageLimit) : words.none,
         ...[market.tickSize, market.stepSize, market.minNotional].map(number),
         ...[market.commission.standard.maker, market.commission.standard.taker].map((rate) => feeText(market, rate)),
         actions(
           needs(
             action(w.editFilters, () => editFilters(market)),
-            'configureMarkets',
-          ),
-          needs(
-            action(isProtected(market) ? w.setAnchor : w.protect, () => protect(market)),
             'configureMarkets',
           ),
           needs(

@@ -28,11 +28,10 @@ export function statusCell({ status, auction, delistsAt, base, quote }) {
     auction?.running && (auction.remainingTime ? w.remaining(span(auction.remainingTime / 1e6)) : w.ending),
     delistsAt && w.delisting(utc(delistsAt)),
   ];
-  const name = auction?.reason === 'VOLATILITY' ? w.volatility : words.markets.states[status];
   return el(
     'div',
     { class: 'lines' },
-    badge(name, status !== 'TRADING'),
+    badge(words.markets.states[status], status !== 'TRADING'),
     ...details.filter(Boolean).map((line) => el('div', { class: 'soft' }, line)),
   );
 }

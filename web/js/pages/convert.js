@@ -5,15 +5,14 @@ import { text, units } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { calmly } from '../core/time.js';
 import { query } from '../market/account.js';
-import { Book } from '../market/book.js';
+import { Book, Mark } from '../market/book.js';
 import { quoteOf, routesFrom } from '../market/convert.js';
-import { orderOf } from '../market/orders.js';
+import { dealOf, orderOf } from '../market/orders.js';
 import { followQuotes } from '../market/quotes.js';
 import { feesOf } from '../market/rules.js';
 import { feesOn, isLive, store } from '../market/state.js';
-import { place } from '../market/trade.js';
 import { quote as usualQuote } from '../market/worth.js';
-import { read } from '../net/cluster.js';
+import { now, read } from '../net/cluster.js';
 import { t } from '../text/more.js';
 import { brokenRule } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
@@ -21,7 +20,7 @@ import { factList, spreadText } from '../views/facts.js';
 import { amountField, choiceField } from '../views/field.js';
 import { setOptions, tellFailure } from '../views/form.js';
 import { note } from '../views/messages.js';
-import { tellFound, tellOutcome, whyText } from '../views/outcomes.js';
+import { placeOrder, tellOutcome, whyText } from '../views/outcomes.js';
 import { doubtsOf } from '../views/review.js';
 import { signin } from '../views/signin.js';
 
@@ -32,13 +31,26 @@ const PAUSE = 3000;
 /** @typedef {import('../market/convert.js').Quote} Quote */
 /** @typedef {import('../market/rules.js').Market} Market */
 
+/**
+ * The mark of each market, and its last trade. The mark lags behind the quotes, so it must outlast one read.
+ * @type {Map<string, { mark: Mark, trade?: number }>}
+ */
+const marks = new Map();
+
 /** @param {Market} market */
 async function fetchBook({ symbol }) {
-  const { body } = await read(`/api/v3/depth?${new URLSearchParams({ symbol, limit: '500' })}`);
+  const [{ body }, { body: trades }] = await Promise.all([
+    read(`/api/v3/depth?${new URLSearchParams({ symbol, limit: '500' })}`),
+    read(`/api/v3/aggTrades?${new URLSearchParams({ symbol, limit: '60' })}`),
+  ]);
   /** @param {string[][]} side @returns {[bigint, bigint][]} */
   const levels = (side) => side.map(([price, amount]) => [units(price), units(amount)]);
   const book = new Book();
   book.load(body.lastUpdateId, levels(body.bids), levels(body.asks));
+  const [before, trade] = [marks.get(symbol), trades.at(-1)?.l];
+  book.mark = before && before.trade === trade ? before.mark : new Mark(trades.map(dealOf).reverse());
+  marks.set(symbol, { mark: book.mark, trade });
+  book.followQuotes(now());
   return book;
 }
 
@@ -80,7 +92,7 @@ async function execute(quote, market, rate, warning) {
   if (!(await ask({ title: t('convert.title', { from, to }), body, yes: t('page.convert') }))) return undefined;
   const failed = (why = t('convert.moved')) => void note('bad', t('convert.failed'), why, 10_000);
   if (session !== state.session || (await fetchRate(market)) > rate) return failed();
-  const outcome = await place(draft, market, tellFound);
+  const outcome = await placeOrder(draft, market);
   if (outcome.result !== 'done') {
     tellOutcome(draft, market, outcome);
     return outcome.result === 'unknown' ? t('order.checkHistory', { id: outcome.id }) : undefined;

@@ -347,29 +347,12 @@ const deposits = {
 };
 
 const markets = {
-  columns: ['Protection', 'Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
+  columns: ['Slippage limit>', 'Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
   add: 'List market',
   addText: 'The market opens with an auction, or starts halted so that you can check it before the first order.',
-  /** @param {string} name @param {boolean} hasAuction @param {boolean} isProtected */
-  addEffect: (name, hasAuction, isProtected) =>
-    `${name} ${hasAuction ? 'opens with an auction' : 'appears to customers as halted'}.` +
-    (isProtected ? '' : ' Without protection, one small trade can make stop orders from the API trade at any price.'),
-  protect: 'Protect',
-  protectMarket: 'Protect the market',
-  protectText:
-    'A move of more than 5 % from the anchor price pauses trading, and stops trade within 10 % of their trigger. ' +
-    'Self-trades are prevented by default, and each customer’s stops, icebergs and lists are limited.',
-  protected: 'Protected',
-  unprotected: 'Not protected',
-  /** @param {string} band */ band: (band) => `Band ${band}`,
-  /** @param {string} price */ anchor: (price) => `Anchor ${price}`,
-  noAnchor: 'No anchor yet',
-  setAnchor: 'Set anchor',
-  anchorText: 'The volatility band moves to this price at once. Open orders are not affected.',
-  anchorPrice: 'Anchor price',
-  priceHint: 'The fair price now. Leave it empty to use the market’s own price.',
-  listingPriceHint: 'The price at which the market should open. Protection needs it.',
-  priceMissing: 'is missing. Enter it, or turn protection off',
+  /** @param {string} name @param {boolean} hasAuction */
+  addEffect: (name, hasAuction) =>
+    `${name} ${hasAuction ? 'opens with an auction' : 'appears to customers as halted'}.`,
   base: 'Base asset',
   quote: 'Quote asset',
   tickHint: 'The price increment, in the quote asset.',
@@ -390,10 +373,10 @@ const markets = {
     maxNotional: 'Maximum order value',
     marketMaxQuantity: 'Maximum market order',
     maxOpenOrders: 'Open orders per customer',
-    volatilityBand: 'Volatility band',
+    slippageLimit: 'Slippage limit',
   },
-  noBand: 'Off',
-  bandHint: 'A larger move from the anchor price starts an auction. 0 turns this off.',
+  slippageHint: 'How far stop and market orders may trade from their trigger or the market price: 0.1 to 50 %.',
+  defaultSlippageHint: 'Optional. For stop and market orders. The default is 10 %.',
   /** @param {number} outside @param {number} open */
   filtersEffect: (outside, open) =>
     `Outside the new filters: ${outside} of ${many(open, 'open order')}.${outside ? ' They stay open.' : ''}`,

@@ -10,7 +10,6 @@ export const schedule = {
   durationHint: 'Optional. Without an auction, the market starts halted.',
   start: 'Auction start (UTC)',
   nowHint: 'Optional. Leave it empty to act now.',
-  volatility: 'Volatility halt',
   haltText: 'The auction is cancelled, and the market stays closed. Its orders wait for the next auction.',
   /** @param {string} time */ planned: (time) => `Auction at ${time}`,
   noPrice: 'No orders cross',

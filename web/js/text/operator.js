@@ -446,7 +446,7 @@ export const words = {
       UNFILLED_IOC_QUANTITY_EXPIRED: 'Could not trade at once at its price',
       UNFILLED_FOK_ORDER_EXPIRED: 'Could not fill completely at its price',
       INSUFFICIENT_LIQUIDITY: 'The book had no more orders',
-      EXECUTION_RULE_PRICE_RANGE_EXCEEDED: 'The next price was outside the band or the execution range',
+      EXECUTION_RULE_PRICE_RANGE_EXCEEDED: 'The next price was outside the slippage limit or the execution range',
       MATCH_LIMIT_REACHED: 'Reached the limit of matches',
       INSUFFICIENT_FUNDS: 'The balance did not cover it',
       WOULD_TAKE_LIQUIDITY: 'The market had already passed this take profit',

@@ -78,7 +78,8 @@ function effectOf(order, terms) {
   if (!order.isWorking) return order.trail ? t('amend.trailsAnew') : t('amend.newID');
   const [bid, ask] = [state.book.bids.prices[0], state.book.asks.prices[0]];
   const meets = order.side === 'BUY' ? ask && terms.price >= ask : bid && terms.price <= bid;
-  return meets && order.symbol === state.market?.symbol ? t('amend.fills') : t('amend.losesPlace');
+  const isTrading = order.symbol === state.market?.symbol && !state.market.auction?.running;
+  return meets && isTrading ? t('amend.fills') : t('amend.losesPlace');
 }
 
 /**
@@ -146,10 +147,9 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
     const isPassed = order.side === 'BUY' ? draft.price < draft.stop : draft.price > draft.stop;
     if (order.type === 'STOP_LOSS_LIMIT' && draft.stop && !order.trail && isPassed) doubts.push(t('amend.passed'));
     say(doubt, doubts.join(' '));
-    // A stop without a price keeps its lack of a limit only if it is merely reduced, or if the market sets one.
-    const isBounded = waits && !order.price && (known.band > 0n || !keepsPlace(order, terms()));
-    const bound = { trail: draft.trail, worst: stopLimit(draft, known, last), isLimitedLater: known.band > 0n };
-    worst = isBounded && !bound.isLimitedLater ? bound.worst : 0n;
+    const isBounded = waits && !order.price && (known.limitsStops || !keepsPlace(order, terms()));
+    const bound = { trail: draft.trail, worst: stopLimit(draft, known, last) };
+    worst = isBounded && !known.limitsStops ? bound.worst : 0n;
     const mayRest = isBounded || (waits && isStop(order) && order.price > 0n && order.force === 'GTC');
     say(limit, `${isBounded ? `${t('ticket.worst')}: ${worstText(bound, known)}. ` : ''}${t('ticket.gap')}`);
     limit.hidden = !mayRest;

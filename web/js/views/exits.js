@@ -91,6 +91,7 @@ export function attach(entry, market) {
     return fault;
   });
   wrong[0]?.input.focus();
-  entry.asList = (params) => listOf(params, profit, loss, worstOf(loss, entry.side, market));
+  const limit = market.limitsStops ? 0n : worstOf(loss, entry.side, market);
+  entry.asList = (params) => listOf(params, profit, loss, limit);
   return !wrong.length;
 }

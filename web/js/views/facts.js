@@ -4,7 +4,8 @@
 
 import { ONE, over, text, times } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
-import { FIELDS, stopMargin } from '../market/draft.js';
+import { FIELDS } from '../market/draft.js';
+import { commission } from '../market/rules.js';
 import { feesOn, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
@@ -61,10 +62,10 @@ export function spreadText({ bids, asks }, { priceDecimals }) {
   return over(ask - bid, ask) > WIDE ? t('ticket.wideSpread', prices) : '';
 }
 
-/** @param {Pick<Draft, 'worst' | 'trail' | 'isLimitedLater'>} order @param {Market} market */
-export const worstText = ({ worst, trail, isLimitedLater }, market) =>
-  trail && isLimitedLater
-    ? t('ticket.fromTrigger', { part: rateText(stopMargin(market)) })
+/** @param {Pick<Draft, 'worst' | 'trail'>} order @param {Market} market */
+export const worstText = ({ worst, trail }, market) =>
+  trail && market.limitsStops
+    ? t('ticket.fromTrigger', { part: rateText(market.slippage) })
     : worst
       ? `${text(worst, market.priceDecimals)} ${market.quote}`
       : '–';
@@ -90,7 +91,7 @@ export function estimate() {
      */
     update(draft, market, price) {
       const isBuying = draft.side === 'BUY';
-      const size = { amount: draft.amount, limit: draft.worst };
+      const size = { amount: draft.worst ? draft.amount : 0n, limit: draft.worst };
       const met = draft.kind === 'market' ? state.book.meet(draft.side, size, ONE) : undefined;
       say(spread, met ? spreadText(state.book, market) : '');
       [gap.hidden, spread.hidden] = [!mayRest(draft), !spread.textContent];
@@ -98,10 +99,11 @@ export function estimate() {
       mood(element, { bounded: draft.worst !== undefined });
       pairText.hidden = draft.kind !== 'pair';
       const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
-      const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
+      const [asset, decimals, all] = isBuying
+        ? [market.base, market.baseDecimals, amount]
+        : [market.quote, market.quoteDecimals, total];
       const rate = feesOn(market.symbol)?.[draft.isPostOnly ? 'maker' : 'taker'] ?? 0n;
-      // A rebate is paid in the other asset, so it does not change the amount received.
-      const feeOn = (/** @type {bigint} */ value) => (rate > 0n ? times(value, rate) : 0n);
+      const feeOn = (/** @type {bigint} */ value) => commission(market, isBuying, value, rate);
       // Either leg of an OCO may fill, and the stop order brings less.
       const least = draft.kind === 'pair' && !isBuying ? times(amount, draft.below) : all;
       // Of a great many the smallest parts say nothing.

@@ -5,8 +5,10 @@
 import { ONE, text } from '../core/decimal.js';
 import { onReport } from '../market/account.js';
 import { REST, causeOf, newsOf } from '../market/endings.js';
+import { requestOf } from '../market/exits.js';
 import { average, isOpen, orderOf, partText } from '../market/orders.js';
 import { store } from '../market/state.js';
+import { place } from '../market/trade.js';
 import { has, t } from '../text/more.js';
 import { rejection } from '../text/problems.js';
 import { joined, marketName, orderText, trailText } from './lists.js';
@@ -107,6 +109,12 @@ export function tellAccepted(title, order, market, response) {
   if (response?.status === 'FILLED') return clearResult();
   note('good', title, joined(orderText(order, market.symbol), trailText(order)));
 }
+
+/**
+ * Places an order, and reports it later if its outcome is unknown at first.
+ * @param {import('../market/draft.js').Draft} draft @param {Market} market
+ */
+export const placeOrder = (draft, market) => place(draft, market, requestOf, tellFound);
 
 /**
  * Reports the result of placing an order.

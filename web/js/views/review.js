@@ -100,7 +100,6 @@ function confirmOrder(draft, market, doubts) {
 export async function reviewed(draft, market, last) {
   const order = await admitted(draft, market);
   const doubts = doubtsOf(order, market, last);
-  if (order.kind !== 'market' && order.worst !== draft.worst) doubts.push(t('confirm.narrowed'));
   const isAsked = doubts.length || (order.kind === 'market' && state.choices.confirm);
   return !isAsked || (await confirmOrder(order, market, doubts)) ? order : undefined;
 }

@@ -13,7 +13,7 @@ const { state } = store;
 
 /** @param {Market} market @returns {string} a word for the status, or nothing during continuous trading */
 export function statusName({ isOpen, isListed, auction }) {
-  if (auction?.running) return t(auction.reason === 'VOLATILITY' ? 'market.paused' : 'market.auction');
+  if (auction?.running) return t('market.auction');
   return isOpen ? '' : t(isListed ? 'market.halted' : 'market.delisted');
 }
 
@@ -23,7 +23,7 @@ export const delistingText = (market) =>
 
 /** @param {Market} market */
 function statusText({ isOpen, isListed, auction }) {
-  if (auction?.running) return t(auction.reason === 'VOLATILITY' ? 'market.volatilityText' : 'market.auctionText');
+  if (auction?.running) return t('market.auctionText');
   if (auction) return t('market.opensText', { time: minute(auction.startTime * 1000) });
   return isOpen ? '' : t(isListed ? 'market.haltedText' : 'market.delistedText');
 }

@@ -2,7 +2,6 @@
 
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { place } from '../market/trade.js';
 import { t } from '../text/text.js';
 import { later } from './messages.js';
 
@@ -65,7 +64,7 @@ export function submitButton(draft, followsMarket, onlogin) {
         if (!state.session) return onlogin();
         attempt.isSending = true;
         paint();
-        outcomes.tellOutcome(order, market, await place(order, market, outcomes.tellFound));
+        outcomes.tellOutcome(order, market, await outcomes.placeOrder(order, market));
       } finally {
         attempt.until = attempt.isSending ? performance.now() + REPEAT_WINDOW : 0;
         attempt.isSending = false;
