@@ -70,7 +70,7 @@ class HistoryReader:
     def trade(self, name: str) -> int:
         """Makes ten trades on each market, and returns the time of the last."""
         orders = [
-            crowd.limit(side, 10, quantity="1", newClientOrderId=f"{name}-{number}")
+            crowd.limit(side, 10, quantity="1", newClientOrderId=f"{name}-{number}", selfTradePreventionMode="NONE")
             for number, side in enumerate(["BUY", "SELL"] * 10)]
         return int([self.customer.batch(symbol, orders) for symbol in self.symbols][-1][-1]["transactTime"])
 

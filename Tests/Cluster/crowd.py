@@ -14,6 +14,8 @@ from raw_socket import RawSocket
 FLAGS = [
     "--request-weight-per-minute=1000000000", "--raw-requests-per-5-minutes=1000000000",
     "--connections-per-address=100000"]
+# A few accounts stand in for many.
+NO_COUNT_LIMITS = dict.fromkeys(("maxAlgoOrders", "maxIcebergOrders", "maxOrderLists"), 0)
 # A trade at 990 after one at 1000 triggers each of these.
 STOPS = [
     {"side": "SELL", "type": "STOP_LOSS", "stopPrice": 995},
@@ -67,10 +69,11 @@ def limit(side: str, price: float, **more: Any) -> dict[str, Any]:
 def list_markets(cluster: Cluster, bases: list[str]) -> Customer:
     """Lists each asset against USDT with one trade at 1000, and returns the customer who has made the trades."""
     post_all(cluster, "assets", [{"name": base} for base in bases])
-    filters = {"quote": "USDT", "tickSize": "0.01", "stepSize": "0.01", "icebergParts": 100}
+    filters = {"quote": "USDT", "tickSize": "0.01", "stepSize": "0.01", "icebergParts": 100, **NO_COUNT_LIMITS}
     post_all(cluster, "symbols", [{"base": base, **filters} for base in bases])
     trader = cluster.customer("trader", USDT=10**8, **dict.fromkeys(bases, 10**6))
-    place_all(cluster, [(trader, base, limit(side, 1000)) for base in bases for side in ("BUY", "SELL")])
+    orders = [limit(side, 1000, selfTradePreventionMode="NONE") for side in ("BUY", "SELL")]
+    place_all(cluster, [(trader, base, order) for base in bases for order in orders])
     return trader
 
 

@@ -144,6 +144,8 @@ def test_the_export_has_one_row_per_trade_and_adds_up_to_the_balances(cluster):
     maker, taker = cluster.customer("maker", BTC=10), cluster.customer("taker", USDT=500_000)
     ok(cluster, "settings", "fee-tiers", "--asset", "USDT", "--tier", "0:-0.01%:0.1%")
     maker.order("BTCUSDT", "SELL", price="60000", quantity="5")
+    # Until the first trade, a market order needs both sides.
+    cluster.customer("bidder", USDT=100).order("BTCUSDT", "BUY", price="59000", quantity="0.001")
     for number in range(90):
         order = {"side": "BUY", "type": "MARKET", "quantity": f"0.001{number:02}"}
         taker.batch("BTCUSDT", [{**order, "newClientOrderId": f"{number}-{item}"} for item in range(20)])

@@ -62,8 +62,7 @@ def test_each_item_is_open_until_it_is_settled_and_again_when_it_breaks(tmp_path
         maker = cluster.customer("maker", BTC=1, USDT=1000)
         for side, price in (("BUY", "999"), ("SELL", "1001")):
             maker.order("BTCUSDT", side, price=price, quantity="0.1")
-        expect(cluster, *rest, "protection", "reserves")
-        ok(cluster, "symbol", "protect", "BTCUSDT", "--price", "1000")
+        expect(cluster, *rest, "reserves")
         assert report(cluster, "BTC", "1") == 200
         expect(cluster, *rest, "reserves")
         assert "1000 USDT less than is owed" in exctl(cluster, "checklist")[1]

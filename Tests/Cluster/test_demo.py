@@ -125,7 +125,7 @@ def test_the_demo_runs_twice_and_survives_the_loss_of_a_node(run):
     settings = demo.admin("settings")
     assert settings["level"] == settings["newestLevel"]
     quoted(demo)
-    demo.admin("symbols/ETHUSDT/filters", {"volatilityBand": "0"})
+    demo.admin("symbols/ETHUSDT/filters", {"slippageLimit": "0.2"})
     command = next(line for line in text.splitlines() if line.endswith("fix_order.py"))
     order = subprocess.run(["bash", "-c", command], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
     assert order.returncode == 0 and "|150=0|" in order.stdout, order
@@ -145,7 +145,7 @@ def test_the_demo_runs_twice_and_survives_the_loss_of_a_node(run):
     again.wait("Castle is ready.")
     assert again.key("demo") == key
     quoted(again)
-    assert again.admin("symbols/ETHUSDT")["anchorPrice"] is None, "the operator's choice survives"
+    assert float(again.admin("symbols/ETHUSDT")["slippageLimit"]) == 0.2, "the operator's choice survives"
     assert str((again.folder / "node1.pid").read_text().strip()) in again.text(), "the table shows its process"
     again.process.terminate()  # the script alone is told, not its nodes
     again.process.wait(timeout=30)
@@ -243,7 +243,6 @@ def test_the_demo_opens_with_history_and_a_halt_is_not_a_wait(run):
                 if any(abs(Decimal(one[side]) / last[one["symbol"]] - 1) > 0.01 for side in ("bidPrice", "askPrice"))]
 
     until(30, lambda: f"no quotes near the last price: {unquoted()}", lambda: not unquoted())
-    assert all(one["anchorPrice"] for one in demo.admin("symbols")["symbols"]), "every market is protected"
     # Only the maker trades on this market.
     newest = demo.public("trades?symbol=ETHUSDT&limit=1")
     until(30, "the maker cannot trade with itself", lambda: demo.public("trades?symbol=ETHUSDT&limit=1") != newest)

@@ -23,6 +23,8 @@ SYMBOL = "BTCUSDT"
 GENEROUS = [
     "--request-weight-per-minute", "1000000", "--fix-messages-per-10-seconds", "1000000",
     "--websocket-attempts-per-5-minutes", "10000"]
+# Lets an order trade with its own account.
+SELF_TRADE = "|25001=1"
 names = (f"trader{number}" for number in itertools.count())
 
 
@@ -418,7 +420,7 @@ def test_a_slow_reader_misses_no_report_or_is_logged_out(node, pair):
                 with contextlib.suppress(ConnectionError, StopIteration):
                     next(stalled)
             for number in itertools.islice(numbers, 400):
-                fast.send("D", limit(f"s{number}", side=1 + number % 2))
+                fast.send("D", limit(f"s{number}", side=1 + number % 2) + SELF_TRADE)
             expected.extend(report.body() for report in fast.settle())
             return node.metrics(0)["castle_fix_cut_slow_total"] == before + 1
 
@@ -512,7 +514,7 @@ def test_sessions_survive_the_leader_and_resume_after_their_node():
 
         # Each second order trades with the first, which gives two reports for one event.
         for number in range(40):
-            session.send("D", limit(f"f{number}", side=1 + number % 2) + "|25000=60000")
+            session.send("D", limit(f"f{number}", side=1 + number % 2) + SELF_TRADE + "|25000=60000")
             if number == 20:
                 cluster.kill(leader)
         reports = session.settle()

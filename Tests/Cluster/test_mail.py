@@ -319,7 +319,7 @@ def test_a_crash_brings_each_customer_one_email_also_after_a_failover(mailbox):
             customer(cluster, name, account.name)
         for price in (80, 74):
             maker.order("BTCUSDT", "BUY", price=price, quantity=2)
-        maker.order("BTCUSDT", "SELL", price=80, quantity=2)
+        maker.order("BTCUSDT", "SELL", price=80, quantity=2, selfTradePreventionMode="NONE")
 
         def stop(owner, trigger, limit):
             owner.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", stopPrice=trigger, price=limit,
@@ -329,7 +329,9 @@ def test_a_crash_brings_each_customer_one_email_also_after_a_failover(mailbox):
         filled.order("BTCUSDT", "SELL", price=90, quantity=1, timeInForce="IOC")
         for _ in range(12):
             stop(stopped, 75, "74.5")
-        maker.order("BTCUSDT", "SELL", price=74, quantity=1)
+        maker.order("BTCUSDT", "SELL", price=74, quantity=1, selfTradePreventionMode="NONE")
+        until(30, "the stops do not trigger", lambda: all(
+            order["isWorking"] for order in stopped.get("/api/v3/openOrders")), pause=0.2)
         clock.move(10)
         [text] = mailbox.to(names[0], "not filled as placed")
         assert text.count("could not fill completely at 74.5 USDT") == 10 and "not listed here: 2" in text, text

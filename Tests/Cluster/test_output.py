@@ -21,6 +21,7 @@ from fix import FIXCluster, Key, Session
 from raw_socket import RawSocket, frame, signed
 
 SEATS = 100
+SELF_TRADE = {"selfTradePreventionMode": "NONE", "newOrderRespType": "ACK"}
 
 
 def listen_key(customer):
@@ -252,7 +253,7 @@ def test_nothing_overtakes_or_discards_earlier_user_data(ending):
         path = f"/ws/{key}" if ending == "revocation" else "/ws-api/v3"
         with RawSocket(port, path, link=narrow_link(port)) as link:
             link.market("LIST_SUBSCRIPTIONS") if ending == "revocation" else subscribe(link, trader)
-            trader.order("ICEUSDT", "SELL", "MARKET", quantity="5", newOrderRespType="ACK")
+            trader.order("ICEUSDT", "SELL", "MARKET", quantity="5", **SELF_TRADE)
             # This query follows the order's events.
             trader.balances()
             if ending == "response":
@@ -279,7 +280,7 @@ def test_a_fix_request_does_not_discard_earlier_market_data(request_):
         with Session(Key(cluster, trader.name), market=True, receive_buffer=4096).log_on() as session:
             session.send("V", "262=trades|263=1|146=1|55=ICEUSDT|267=1|269=2")
             session.settle()
-            trader.order("ICEUSDT", "SELL", "MARKET", quantity="20", newOrderRespType="ACK")
+            trader.order("ICEUSDT", "SELL", "MARKET", quantity="20", **SELF_TRADE)
             until(30, "the trades are not published", lambda: crowd.trade_count(cluster, "ICE") == 2001)
             session.send(*request_)
             messages = session.rest() if request_[0] == "5" else session.settle()

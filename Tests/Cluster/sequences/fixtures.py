@@ -37,6 +37,7 @@ class Market:
             stepSize=self.quantity(1), maxPrice=self.price(UNITS_MAX // self.tick),
             maxQuantity=self.quantity(UNITS_MAX // self.step), makerFee=Amount(s.one(0, 1, 10**7)),
             takerFee=Amount(s.one(1, 10**7)), averagePriceMinutes=s.one(0, 60), icebergParts=100, maxAlgoOrders=200,
+            maxIcebergOrders=0, maxOrderLists=0,
             trailingDelta={"minAbove": 1, "maxAbove": 9999, "minBelow": 1, "maxBelow": 9999})
         Admin(s)("POST symbols/{symbol}/self-trade", self.name, allowed=SELF_TRADE_MODES, standard="NONE")
         s.known.update(symbol=self.name, symbols=[self.name, "BTCUSDT"])

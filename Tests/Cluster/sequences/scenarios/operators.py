@@ -87,11 +87,10 @@ def market_life(s):
         staff(
             "POST symbols/{symbol}/filters", m.name, dryRun=is_dry_run, tickSize=m.quote(1), stepSize=m.base(1),
             minNotional=m.quote(1), maxNotional=m.quote(UNITS_MAX), applyMaxToMarket=True, maxOpenOrders=40_000,
-            maxPosition=m.base(UNITS_MAX), marketMaxQuantity=m.base(UNITS_MAX), volatilityBand=Amount(9998, 4),
+            maxPosition=m.base(UNITS_MAX), marketMaxQuantity=m.base(UNITS_MAX), slippageLimit=Amount(5000, 4),
             **dict.fromkeys(BANDS, {"up": Amount(10**7, 4), "down": Amount(1, 4)}),
             **dict.fromkeys(("maxOrderAmends", *ORDER_COUNTS), UINT32))
     trade()
-    staff("POST symbols/{symbol}/protect", m.name, **s.one({}, {"price": limit(s, m, "BUY", 100)["price"]}))
     staff("POST orders/cancel", account=buyer.name)
     staff("POST symbols/{symbol}/status", m.name, status=s.one("CANCEL_ONLY", "END_OF_DAY"))
     staff("POST symbols/{symbol}/auction", m.name, seconds=s.one(1, 86_400))

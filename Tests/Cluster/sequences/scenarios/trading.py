@@ -76,9 +76,9 @@ def orders(s):
             client("POST /castle/v1/batchOrders", **on, batchOrders=batch, cancels=cancels, newOrderRespType="FULL")
         other(ORDER, **on, side="SELL", type="MARKET", quantity=m.quantity(1500))
         client("DELETE /api/v3/openOrders", **on)
+        client("POST /castle/v1/countdownCancelAll", **on, countdownTime=30 * 86_400_000)
         for route in ("GET /api/v3/ticker", "GET /api/v3/ticker/tradingDay"):
             client(route, **on)
-    other("POST /castle/v1/countdownCancelAll", **on, countdownTime=30 * 86_400_000)
     for history in ("orders", "trades"):
         Admin(s)("GET customers/{account}/" + history, other.name, **on, limit=500)
     read(s, 1)
