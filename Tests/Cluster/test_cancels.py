@@ -61,6 +61,26 @@ def test_a_mass_quote_that_is_signed_again_keeps_its_orders(cluster):
     assert open_orders(anna) == ["BUY", "SELL"]
 
 
+def test_the_websocket_api_has_the_dead_mans_switch(cluster):
+    def count_down(customer, milliseconds):
+        socket.ask("countdownCancelAll", **signed(customer, symbol=SYMBOL, countdownTime=milliseconds))
+        return socket.answer()
+
+    silent, returned = trader(cluster), trader(cluster)
+    for customer in (silent, returned):
+        customer.send("POST", "/api/v3/order", {**BID, "newClientOrderId": "quote"})
+    cluster.wait_shown()
+    with RawSocket(cluster.client_ports[(cluster.leader() + 1) % 3]) as socket:
+        socket.ask("countdownCancelAll", symbol=SYMBOL, countdownTime=1000)
+        assert socket.answer()["status"] == 401
+        assert count_down(silent, -1)["status"] == 400
+        for customer, milliseconds in ((returned, 3000), (returned, 0), (silent, 3000)):
+            result = count_down(customer, milliseconds)["result"]
+            assert (result["symbol"], int(result["countdownTime"])) == (SYMBOL, milliseconds)
+    until(30, "the countdown cancels nothing", lambda: not open_orders(silent), pause=0.2)
+    assert open_orders(returned) == ["quote"]
+
+
 def test_protection_holds_after_a_handover(cluster):
     silent, orphaned, alive = trader(cluster), trader(cluster), trader(cluster)
     cluster.wait_shown()

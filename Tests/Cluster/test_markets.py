@@ -1,4 +1,4 @@
-"""Markets that open with an auction, change their rules, halt on volatility and are delisted, on three nodes.
+"""Markets that open with an auction, change their rules and are delisted, on three nodes.
 
 Not here: the auction's arithmetic (Tests/EngineTests), the site and the console (Tests/Web/test_markets_page.py).
 """
@@ -8,9 +8,10 @@ from decimal import Decimal
 
 import pytest
 from browser import customer
-from castle import BUILD, Refused, until
+from castle import BUILD, until
 from fix import FIXCluster, Key, Session
 from mail_server import Mailbox
+from market import Market, progress, rejection
 from people import Clock, type_in
 from raw_socket import RawSocket
 from test_exctl import USAGE, ok, refused
@@ -37,56 +38,33 @@ def later(cluster, seconds):
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(cluster.clock.time() + seconds))
 
 
-def rejection(call, *arguments, **options):
-    with pytest.raises(Refused) as error:
-        call(*arguments, **options)
-    return error.value
-
-
-class Market:
-    """A new coin against USDT without commission, and two traders."""
+class Listing(Market):
+    """A market that exctl has listed, whose customers follow the moved clock."""
 
     def __init__(self, cluster, coin, *options):
-        self.cluster, self.name = cluster, f"{coin}USDT"
-        ok(cluster, "asset", "add", coin)
-        self.listed = ok(
-            cluster, "symbol", "add", self.name, "--base", coin, "--quote", "USDT", "--tick-size", "1",
-            "--step-size", "1", "--maker-fee", "0", "--taker-fee", "0", *options)
-        self.buyer = cluster.customer(f"{coin.lower()}-buyer", USDT=1_000_000)
-        self.seller = cluster.customer(f"{coin.lower()}-seller", **{coin: 100})
+        self.options = options
+        super().__init__(cluster, coin)
         follow(cluster.clock, self.buyer, self.seller)
-        cluster.wait_shown()
 
-    def buy(self, quantity, price, **more):
-        return self.buyer.order(self.name, "BUY", quantity=quantity, price=price, **more)
-
-    def sell(self, quantity, price, **more):
-        return self.seller.order(self.name, "SELL", quantity=quantity, price=price, **more)
-
-    def trade(self, price):
-        self.buy(1, price)
-        self.sell(1, price)
+    def list(self, _):
+        ok(self.cluster, "asset", "add", self.coin)
+        return ok(
+            self.cluster, "symbol", "add", self.name, "--base", self.coin, "--quote", "USDT", "--tick-size", "1",
+            "--step-size", "1", "--maker-fee", "0", "--taker-fee", "0", *self.options)
 
     def ctl(self, verb, *arguments):
         result = ok(self.cluster, "symbol", verb, self.name, *arguments)
         self.cluster.wait_shown()
         return result
 
-    def public(self, path):
-        return self.cluster.public(f"/api/v3/{path}?symbol={self.name}", self.cluster.alive()[0])
 
-    def info(self):
-        return self.public("exchangeInfo")["symbols"][0]
-
-    def wait_status(self, status):
-        until(30, self.info, lambda: self.info()["status"] == status, pause=0.2)
-
-    def trades(self):
-        return [(float(one["qty"]), float(one["price"])) for one in self.public("trades")]
+def last_message(stream):
+    """Reads an auction stream until the call is over."""
+    return until(30, "the call does not end", lambda: not (event := stream.answer())["running"] and event, pause=0)
 
 
 def test_an_opening_auction_survives_the_leader(cluster):
-    market = Market(cluster, "AAA", "--auction", "10m", "--at", later(cluster, 3600))
+    market = Listing(cluster, "AAA", "--auction", "10m", "--at", later(cluster, 3600))
     assert (market.listed["status"], market.info()["auction"]["running"]) == ("HALT", False)
     assert rejection(market.buy, 1, 100).code == -1013
     leader = cluster.leader()
@@ -114,55 +92,69 @@ def test_an_opening_auction_survives_the_leader(cluster):
     assert market.trades() == []
     market.cluster.clock.finish_call(market.name, 200)
     assert market.trades() == [(2, 101), (1, 101), (3, 101)] and "auction" not in market.info()
-    assert [float(one) for one in market.buyer.balances()["USDT"]] == [1_000_000 - 606 - 596, 596]
+    assert [float(one) for one in market.buyer.balances()["USDT"]] == [10**7 - 606 - 596, 596]
     assert float(market.public("referencePrice")["referencePrice"]) == 101
 
 
-def test_a_volatility_halt_keeps_the_price_and_survives_a_restart(cluster):
-    market = Market(cluster, "BBB")
-    assert "below 1" in refused(cluster, "symbol", "filters", market.name, "volatilityBand=5")
-    market.ctl("filters", "volatilityBand=5%")
+def test_market_makers_take_part_in_a_call_and_the_stream_reports_its_end(cluster):
+    market = Listing(cluster, "BBB")
     market.trade(100)
-    for price in (104, 105, 108):
-        market.sell(1, price)
-    assert float(market.buy(3, 110)["executedQty"]) == 2
-    market.sell(1, 106)
-    for node in range(3):
-        cluster.kill(node)
-    cluster.serve(0, 1, 2)
-    assert market.info()["auction"]["reason"] == "VOLATILITY" and float(market.public("ticker/price")["price"]) == 105
-    cluster.clock.move(130)
-    market.cluster.clock.finish_call(market.name, 200)
-    assert market.trades()[-1] == (1, 106)
+    with RawSocket(cluster.client_ports[(cluster.leader() + 1) % 3], "/ws/bbbusdt@auction") as stream:
+        market.ctl("auction", "--duration", "20s")
+        market.sell(2, 100)
+        crossing = market.buy(1, 101, kind="LIMIT_MAKER")
+        replacement = market.replacement(crossing, "BUY", "LIMIT_MAKER", quantity=3, price=100)
+        result = market.buyer.send("POST", "/api/v3/order/cancelReplace", replacement)
+        assert (result["cancelResponse"]["status"], result["newOrderResponse"]["status"]) == ("CANCELED", "NEW")
+        replacement = market.replacement(result["newOrderResponse"], "BUY", "MARKET")
+        assert rejection(market.buyer.send, "POST", "/api/v3/order/cancelReplace", replacement).code == -2010
+        running = until(30, "no indication", lambda: float((event := stream.answer())["volume"]) == 2 and event)
+        assert (running["running"], running["status"]) == (True, "BREAK")
+        cluster.clock.finish_call(market.name, 200)
+        last = last_message(stream)
+    assert (last["status"], last["price"], float(last["volume"]), last["remainingTime"]) == ("TRADING", None, 0, 0)
+    assert last["startTime"] == running["startTime"] and running["endTime"] <= last["endTime"] <= last["E"]
+    # The post-only order is the later one, and still the maker.
+    assert market.trades()[1:] == [(2, 100)] and market.buyer.trades(market.name)[-1]["isMaker"]
+    assert market.depth("bids") == [(1, 100)]
 
 
-def test_stops_join_a_halt_survive_the_leader_and_rest_at_their_limit(cluster):
-    market = Market(cluster, "STP")
-    market.ctl("protect", "--price", "100")
-    assert market.public("referencePrice/calculation")["calculationType"] == "ANCHOR"
-    for price in (96, 94, 60, 1):
+@pytest.mark.parametrize(("coin", "command", "status"), [
+    ("HHH", ["halt"], "HALT"), ("III", ["delist", "--now"], "BREAK")])
+def test_the_stream_reports_a_cancelled_call(cluster, coin, command, status):
+    market = Listing(cluster, coin, "--auction", "1h")
+    with RawSocket(cluster.client_ports[0], f"/ws/{market.name.lower()}@auction") as stream:
+        market.trade(100)
+        running = stream.answer()
+        market.ctl(*command)
+        last = last_message(stream)
+    assert (last["status"], last["price"], float(last["volume"])) == (status, None, 0)
+    assert last["endTime"] < running["endTime"] and market.trades() == []
+
+
+def test_triggered_stops_join_a_call_and_survive_the_leader(cluster):
+    market = Listing(cluster, "STP")
+    market.trade(98)
+    stops = [market.stop(1, 97) for _ in range(3)]
+    market.trade(97)
+    market.ctl("auction", "--duration", "10s")
+    for price in (94, 60):
         market.buy(1, price)
-    for _ in range(3):
-        market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=1, stopPrice=97)
-    market.seller.order(market.name, "SELL", "MARKET", quantity=1)
-    leader = cluster.leader()
+    late, leader = market.stop(1, 50), cluster.leader()
     cluster.kill(leader)
     cluster.serve(leader)
-    assert (market.info()["status"], market.info()["auction"]["reason"]) == ("TRADING", "VOLATILITY")
-    late = market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=1, stopPrice=50)
-    cluster.clock.move(130)
-    market.cluster.clock.finish_call(market.name, 200)
-    assert market.trades() == [(1, 96), (1, 94)] and float(market.public("referencePrice")["referencePrice"]) == 94
-    orders = market.seller.send("GET", "/api/v3/openOrders", {"symbol": market.name})
-    assert [(one["type"], float(one["price"]), one["isWorking"]) for one in orders] == [
-        ("STOP_LOSS", 88, True), ("STOP_LOSS", 88, True), ("STOP_LOSS", 0, False)]
+    cluster.clock.finish_call(market.name, 200)
+    assert market.trades()[2:] == [(1, 94)] and float(market.public("referencePrice")["referencePrice"]) == 94
+    assert [progress(market.sale(stop)) for stop in (*stops, late)] == [
+        ("FILLED", 88, 1), ("NEW", 88, 0), ("NEW", 88, 0), ("NEW", 0, 0)]
+    assert market.depth("asks") == []
     cluster.admin("POST", "/admin/v1/orders/cancel", {"account": market.seller.name, "symbol": market.name})
-    ended = market.seller.send("GET", "/api/v3/order", {"symbol": market.name, "orderId": late["orderId"]})
-    assert (ended["status"], ended["expiryReason"]) == ("CANCELED", "OPERATOR_CANCELED")
+    for ended in map(market.sale, (*stops[1:], late)):
+        assert (ended["status"], ended["expiryReason"]) == ("CANCELED", "OPERATOR_CANCELED")
 
 
 def test_open_orders_execute_after_the_rules_change(cluster):
-    market = Market(cluster, "CCC")
+    market = Listing(cluster, "CCC")
     market.trade(100)
     stop = market.sell(1, 90, kind="STOP_LOSS_LIMIT", stopPrice=90, timeInForce="GTC")
     market.buy(20, 90)
@@ -180,12 +172,13 @@ def test_open_orders_execute_after_the_rules_change(cluster):
     assert rejection(market.sell, 1, 90).msg == "Filter failure: NOTIONAL"
     market.buy("6.5", "90.25")
     market.sell(7, 90)
+    market.wait_triggered(stop)
     assert market.trades()[1:] == [(6.5, 90.25), (0.5, 90), (1, 90)]
-    assert market.seller.get("/api/v3/order", symbol=market.name, orderId=stop["orderId"])["status"] == "FILLED"
+    assert market.sale(stop)["status"] == "FILLED"
 
 
 def test_orders_that_outlast_a_break_keep_their_price_protection(cluster):
-    market = Market(cluster, "GGG")
+    market = Listing(cluster, "GGG")
     market.ctl("filters", "percentPrice=1.2:0.8")
     market.trade(100)
     market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=50, stopPrice=90)
@@ -195,7 +188,7 @@ def test_orders_that_outlast_a_break_keep_their_price_protection(cluster):
 
 
 def test_a_delisting_is_announced_and_happens_on_time(cluster, mailbox):
-    market = Market(cluster, "DDD")
+    market = Listing(cluster, "DDD")
     holder = customer(cluster, "holder@example.com", market.seller.name)
     market.trade(100)
     market.sell(1, 120)
@@ -229,7 +222,7 @@ def test_a_delisting_is_announced_and_happens_on_time(cluster, mailbox):
 
 
 def test_an_immediate_delisting_returns_when_all_orders_have_expired(cluster):
-    market = Market(cluster, "EEE", "--max-open-orders", "0")
+    market = Listing(cluster, "EEE", "--max-open-orders", "0")
     order = {"side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "1", "price": "5"}
     for number in range(60):
         market.buyer.batch(market.name, [{**order, "newClientOrderId": f"{number}-{item}"} for item in range(20)])
@@ -239,7 +232,7 @@ def test_an_immediate_delisting_returns_when_all_orders_have_expired(cluster):
 
 
 def test_volumes_beyond_64_bits_are_exact(cluster):
-    market = Market(cluster, "FFF", "--max-price", "0")
+    market = Listing(cluster, "FFF", "--max-price", "0")
     whale = cluster.customer("whale", USDT=10**10, FFF=1)
     follow(cluster.clock, whale)
     for side in ("BUY", "SELL") * 10:
