@@ -3,6 +3,7 @@
 import signal
 
 from castle import Cluster, until
+from people import Clock
 
 DAY = 86400
 # The newest behaviour versions of the last release and of this one.
@@ -15,7 +16,8 @@ class Fleet:
     def __init__(self, release=None):
         self.cluster = Cluster(extra=["--request-weight-per-minute", "10000000"])
         self.old, self.old_version = {0, 1, 2}, MINIMUM
-        self.cluster.variables = self.variables
+        self.clock = Clock(self.cluster)
+        self.cluster.variables = lambda node: self.variables(node) | self.clock.variables(node)
         if release:
             today = self.cluster.build
             self.cluster.build = lambda node: release if node in self.old else today(node)

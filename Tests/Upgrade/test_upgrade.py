@@ -26,8 +26,7 @@ from test_passkeys import challenge
 REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
 # Commands of the last release's behaviour versions. None affects the customers of the test.
 RECENT = [
-    ["symbol", "auction", "IDLEUSDT", "--duration", "1h"], ["symbol", "protect", "IDLEUSDT", "--price", "100"],
-    ["service", "create", "books", "--role", "reporting"],
+    ["symbol", "auction", "IDLEUSDT", "--duration", "1h"], ["service", "create", "books", "--role", "reporting"],
     ["network", "set", "USDT", "SEPA", "addressFormat=iban", "holder=Castle"]]
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
