@@ -262,11 +262,10 @@ def optional_fields(r):
         "trailingDelta": {"minAbove": 10, "maxAbove": 100, "minBelow": 10, "maxBelow": 100}}, symbol="ETHBTC")
     for body in ({"standard": rates, "tax": rates, "special": rates}, {"none": True}):
         r.admin("POST", "symbols/{symbol}/commission", body, symbol="ETHBTC")
-    r.admin("POST", "symbols/{symbol}/filters", {"volatilityBand": "0.01", "dryRun": True}, symbol="ETHBTC")
+    r.admin("POST", "symbols/{symbol}/filters", {"slippageLimit": "0.01", "dryRun": True}, symbol="ETHBTC")
     planned = {"at": "2998-01-01", "seconds": 600}
     r.admin("POST", "symbols", {"name": "BTCETH", "base": "BTC", "quote": "ETH", **steps, "auction": planned})
-    r.admin("POST", "symbols", {"name": "USDTETH", "base": "USDT", "quote": "ETH", **steps, "protect": {"price": "1"}})
-    r.admin("POST", "symbols/{symbol}/protect", {"price": "2"}, symbol="USDTETH")
+    r.admin("POST", "symbols", {"name": "USDTETH", "base": "USDT", "quote": "ETH", **steps, "slippageLimit": "0.2"})
     for body in (planned, {"seconds": 600}):
         r.admin("POST", "symbols/{symbol}/auction", body, symbol="ETHBTC")
     for body in ({"at": "2999-01-01"}, {"cancel": True}, {}, {"after": 0}):

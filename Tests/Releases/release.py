@@ -63,6 +63,35 @@ def each_release_with(feature):
     return pytest.mark.parametrize("release", FEATURES[feature], indirect=True)
 
 
+def without_keys(value, keys):
+    """Returns a JSON value without these keys, at any depth."""
+    if isinstance(value, dict):
+        return {key: without_keys(inner, keys) for key, inner in value.items() if key not in keys}
+    return [without_keys(inner, keys) for inner in value] if isinstance(value, list) else value
+
+
+def repair(expected, change):
+    """Applies one entry of repaired.json."""
+    if "report" in change:
+        for number, line in change["lines"].items():
+            expected["accounting"][change["report"]][int(number)] = line
+    elif "removedKeys" in change:
+        expected.update(without_keys(expected, change["removedKeys"]))
+    elif "answered" in change:
+        outcome, = (one for one in expected["outcomes"] if one["answer"] == change["answered"])
+        outcome["answer"] = change["answer"]
+    elif "event" in change:
+        digest = expected["events"][change["event"]]
+        digest.update(keys=[key for key in digest["keys"] if key not in change["without"]], sha256=change["sha256"])
+    else:
+        request_keys = {key: value for key, value in change.items() if key not in ("why", "answer")}
+        questions = [
+            q for recorded in (expected, expected.get("recent", {}))
+            for kind in ("answers", "operator", "pages", "admin") for q in recorded.get(kind, [])]
+        question, = (q for q in questions if request_keys.items() <= q.items())
+        question["answer"] = change["answer"]
+
+
 def read_expected(source):
     """Returns the recorded responses, with the corrections that later releases made on purpose."""
     expected = json.loads((source / "expected.json").read_text(encoding="utf-8"))
@@ -81,17 +110,8 @@ def read_expected(source):
         if question["exctl"] == ["settings"]:
             question["answer"]["level"] = max(question["answer"]["level"], MINIMUM_VERSION)
     repaired = source / "repaired.json"
-    for repair in json.loads(repaired.read_text()) if repaired.exists() else []:
-        if "report" in repair:
-            for number, line in repair["lines"].items():
-                expected["accounting"][repair["report"]][int(number)] = line
-            continue
-        request_keys = {key: value for key, value in repair.items() if key not in ("why", "answer")}
-        questions = [
-            q for recorded in (expected, expected.get("recent", {}))
-            for kind in ("answers", "operator", "pages", "admin") for q in recorded.get(kind, [])]
-        question, = (q for q in questions if request_keys.items() <= q.items())
-        question["answer"] = repair["answer"]
+    for change in json.loads(repaired.read_text()) if repaired.exists() else []:
+        repair(expected, change)
     return expected
 
 

@@ -53,11 +53,9 @@ def wait_for_end_of_halt(cluster):
 
 
 def check_protected_halt(release):
-    """The example in docs/reference/auctions.md: four stops have joined a halt. One sells at 94, and three rest."""
+    """Four stops at 97 have joined a halt, with bids at 94, 60 and 0.10. One sells at 94, and three stay open."""
     cluster = release.cluster
     assert_none(differences(market(cluster, "HALT"), release.expected["halt"], "halt"))
-    for base, anchor in (("HALT", 100), ("RESTING", 94)):
-        assert Decimal(cluster.call("GET", "/api/v3/referencePrice", symbol=f"{base}USDT")["referencePrice"]) == anchor
     finish_call(cluster, "HALT")
     wait_for_trading(cluster, "HALT", 94, 1)
     resting = cluster.call("GET", "/api/v3/openOrders", "seller", symbol="HALTUSDT")
@@ -65,7 +63,7 @@ def check_protected_halt(release):
 
 
 def check_resting_stop(release):
-    """A stop that has rested since an earlier halt trades at the edge of the band."""
+    """A stop that has rested since an earlier halt trades at the edge of the band around the stored anchor of 94."""
     assert place(release.cluster, "BUY", "RESTING", 1, 94)["fills"][0]["price"] == "89.30000000"
 
 

@@ -9,7 +9,8 @@ from browser import PASSWORD, Browser
 from castle import exchange
 from comparison import assert_none, differences, response_differences
 from release import TREASURER, each_release_with
-from stored_markets import check_changed_markets, check_halts, check_protected_halt, check_schedules
+from rolling import NEWEST
+from stored_markets import check_changed_markets, check_halts, check_protected_halt, check_schedules, place
 
 DUPLICATE_ORDER = -2010
 
@@ -96,3 +97,21 @@ def test_short_lived_state_continues_at_the_time_of_the_stop(release):
         if release.has(feature):
             check(release)
     assert release.cluster.ctl("verify", "--history")["equal"] is True
+
+
+@each_release_with("protected markets")
+def test_stored_markets_get_slippage_limits_and_keep_their_orders_and_their_halt(release):
+    def open_orders():
+        return [cluster.call("GET", "/api/v3/openOrders", who) for who in ("bidder", "seller")]
+
+    cluster = release.cluster
+    release.start(seconds_later=1)
+    before = open_orders()
+    assert all(before) and cluster.ctl("settings", "behaviour", str(NEWEST))["level"] == NEWEST
+    assert open_orders() == before
+    symbols = release.admin("token", "GET", "symbols")["symbols"]
+    assert {(one["slippageLimit"], one["selfTrade"]["standard"]) for one in symbols} == {("0.10000000", "EXPIRE_MAKER")}
+    check_protected_halt(release)
+    # Without a band, the stop that has rested since an earlier halt trades at its own price.
+    assert place(cluster, "BUY", "RESTING", 1, 94)["fills"][0]["price"] == "87.30000000"
+    assert cluster.ctl("verify", "--history")["equal"] is True
