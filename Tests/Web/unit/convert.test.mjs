@@ -50,12 +50,18 @@ test('no split of the order into trades is worse than the quote', () => {
     assert.ok(isWhole && (isBuying ? worst <= quote.price : worst >= quote.price), 'the present book fills it');
 
     const up = (value, by) => (value + by - 1n) / by;
-    let [paid, gross] = [0n, 0n];
+    let [paid, gross, lost] = [0n, 0n, 0n];
     for (let left = quote.amount; left; ) {
       const part = (1n + below(round % 3 ? left / step : 1n)) * step;
-      paid += isBuying ? up(quote.price * part, ONE * unit) * unit : part;
-      gross += isBuying ? part : ((quote.price * part) / ONE / unit) * unit;
       left -= part;
+      const [exact, whole] = [quote.price * part, ONE * unit];
+      let count = isBuying ? up(exact, whole) : exact / whole;
+      // Tiny fills that complete resting orders round together.
+      const loss = isBuying ? count * whole - exact : exact - count * whole;
+      if (left && loss * 500n > exact) lost += loss;
+      if (lost >= whole) [count, lost] = [count + (isBuying ? -1n : 1n), lost - whole];
+      paid += isBuying ? count * unit : part;
+      gross += isBuying ? part : count * unit;
     }
     const least = isBuying ? 1n : unit;
     const got = gross - up(gross * rate, ONE * least) * least;
@@ -72,8 +78,10 @@ test('an amount that cannot be converted names its cause', () => {
     ['liquidity', 'liquidity', 'worth', 'worth', 'most'],
   );
   const cheap = bookOf([[units('1.5'), units('100')]], [[units('1.51'), units('100')]], units('1.5'));
+  const coarse = { ...marketWith({ quoteAssetPrecision: 2 }), worth: 0n };
   for (const from of ['LTC', 'EUR']) {
-    assert.equal(quoteOf(marketWith({ quoteAssetPrecision: 2 }), cheap, from, units('10'), 0n).fault, 'rounding');
+    const faults = ['0.3', '10'].map((amount) => quoteOf(coarse, cheap, from, units(amount), 0n).fault);
+    assert.deepEqual(faults, ['rounding', undefined]);
   }
 });
 

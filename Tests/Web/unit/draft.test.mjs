@@ -197,12 +197,15 @@ test('the mark follows trades and quotes by 2 % a second', () => {
   assert.deepEqual(marks(), ['49', '10'].map(units), 'a quiet period allows no later jump');
 });
 
-test('commission rounds up, except in a base asset without decimals', () => {
+test('commission rounds up, except in a coarse base asset', () => {
   const coarse = { ...market, baseDecimals: 0, quoteDecimals: 2 };
-  const fee = (on, isBuying, received, rate = '0.001') => commission(on, isBuying, units(received), units(rate));
+  const fee = (on, isBuying, received, rate = '0.001', price = '10') =>
+    commission(on, isBuying, units(received), units(rate), units(price));
   assert.deepEqual(['4', '10', '12'].map((total) => fee(coarse, false, total)), ['0.01', '0.01', '0.02'].map(units));
   assert.deepEqual([fee(market, true, '0.00000001'), fee(coarse, true, '1999')], [1n, units('1')]);
   assert.equal(fee(market, true, '5', '-0.001'), 0n);
+  const gold = (price) => fee({ ...market, baseDecimals: 2 }, true, '0.01', '0.001', price);
+  assert.deepEqual(['10', '10.01'].map(gold), [units('0.01'), 0n]);
 });
 
 test('an order without a price to start from is not sent', () => {

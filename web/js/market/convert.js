@@ -11,6 +11,9 @@ import { amountFault, commission, isWorthy } from './rules.js';
 /** The part by which the price may move before the confirmation. Otherwise most quotes of a busy market fail. */
 const TOLERANCE = ONE / 500n;
 
+/** @param {bigint} a @param {bigint} b */
+const larger = (a, b) => (a > b ? a : b);
+
 /**
  * @typedef {import('./rules.js').Market} Market
  * @typedef {{ side: 'BUY' | 'SELL', price: bigint, amount: bigint, pays: bigint, gets: bigint, fee: bigint,
@@ -43,17 +46,20 @@ export function quoteOf(market, book, from, spend, rate) {
   const margin = floor(times(worst, TOLERANCE), tick);
   const price = tighter(side, isBuying ? worst + margin : worst - margin, allowed);
   const unit = ONE / 10n ** BigInt(market.quoteDecimals);
-  // Each trade's total rounds against the taker, and each step of the amount may be a trade of its own.
-  const exact = price * step;
-  const each = (isBuying ? -floor(-exact, unit * ONE) : floor(exact, unit * ONE)) / ONE;
-  if ((isBuying ? each * ONE - exact : exact - each * ONE) * 50n > exact) return { fault: 'rounding' };
-  const amount = isBuying ? (spend / each) * step : floor(spend, step);
+  const [exact, way] = [price * step, isBuying ? -1n : 1n];
+  const rounded = (/** @type {bigint} */ value) => (way * floor(way * value, unit * ONE)) / ONE;
+  // Rounding goes against the taker. It costs at most as much as if each step were a trade, and at most 0.2 % plus two
+  // units (docs/reference/trading-rules.md).
+  const [each, slack] = [rounded(exact), exact - way * (exact / 500n + 1n)];
+  const steps = isBuying ? larger(spend / each, ((floor(spend, unit) - 2n * unit) * ONE) / slack) : spend / step;
+  const amount = steps * step;
   if (!isWorthy(market, price, amount)) return { fault: 'worth', value: market.worth };
   const [fault, value] = amount ? (amountFault(market, amount) ?? []) : ['least', market.least || step];
   if (fault) return { fault, value };
-  const total = (amount / step) * each;
+  const total = way * larger(way * steps * each, way * rounded(steps * slack) - 2n * unit);
+  if (way * (steps * exact - total * ONE) * 50n > steps * exact) return { fault: 'rounding' };
   const [pays, gross] = isBuying ? [total, amount] : [amount, total];
-  const fee = commission(market, isBuying, gross, rate);
+  const fee = commission(market, isBuying, gross, rate, price);
   const average = over(book.meet(side, { amount }, ONE).total, amount);
   return { side, price, amount, pays, gets: gross - fee, fee, average };
 }

@@ -91,13 +91,14 @@ export const feesOf = (rates) =>
 /**
  * Returns an order's commission, which rounds up to a unit of the asset received.
  * @param {Market} market @param {boolean} isBuying @param {bigint} received @param {bigint} rate
+ * @param {bigint} price
  */
-export function commission(market, isBuying, received, rate) {
+export function commission(market, isBuying, received, rate, price) {
   // A rebate is paid in the other asset, so it does not change the amount received.
   if (rate <= 0n) return 0n;
   const unit = ONE / 10n ** BigInt(isBuying ? market.baseDecimals : market.quoteDecimals);
-  // One unit of an indivisible asset could be the whole purchase.
-  const way = isBuying && unit === ONE ? 1n : -1n;
+  // One unit of a coarse asset could be the whole purchase.
+  const way = isBuying && (unit === ONE || unit * price * 10n > ONE * ONE) ? 1n : -1n;
   return (way * floor(way * received * rate, unit * ONE)) / ONE;
 }
 

@@ -103,7 +103,7 @@ export function estimate() {
         ? [market.base, market.baseDecimals, amount]
         : [market.quote, market.quoteDecimals, total];
       const rate = feesOn(market.symbol)?.[draft.isPostOnly ? 'maker' : 'taker'] ?? 0n;
-      const feeOn = (/** @type {bigint} */ value) => commission(market, isBuying, value, rate);
+      const feeOn = (/** @type {bigint} */ value) => commission(market, isBuying, value, rate, price);
       // Either leg of an OCO may fill, and the stop order brings less.
       const least = draft.kind === 'pair' && !isBuying ? times(amount, draft.below) : all;
       // Of a great many the smallest parts say nothing.
