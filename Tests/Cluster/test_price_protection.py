@@ -165,6 +165,18 @@ def test_small_fills_neither_avoid_commission_nor_gain_from_rounding(cluster):
     assert market.buyer.balances()["EUR"] == (f"{10**7 - Decimal('24.03'):.8f}", "0.00000000")
 
 
+def test_a_fill_that_brings_nothing_leaves_the_reference_price_alone(cluster):
+    cluster.admin("POST", "/admin/v1/assets", {"name": "CHF", "scale": 2})
+    market = Market(cluster, "DUST", quote="CHF", stepSize="0.00001", minNotional="5")
+    market.buy(1, 100)
+    market.sell(1, "100.1")
+    assert float(market.sell("0.00009", None, kind="MARKET")["cummulativeQuoteQty"]) == 0
+    assert market.stop(1, 95)["orderId"]
+    cluster.wait_shown()
+    for path, field in ("avgPrice", "price"), ("ticker/24hr", "weightedAvgPrice"):
+        assert float(cluster.public(f"/api/v3/{path}?symbol={market.name}")[field]) == 100
+
+
 def test_an_operator_sets_the_slippage_limit(cluster):
     def shown():
         row = next(line for line in exctl(cluster, "symbol", "list")[1].splitlines() if market.name in line)
