@@ -169,25 +169,6 @@ extension Exchange {
     return true
   }
 
-  /// Below `Behaviour.priceLimits`, moves all waiting orders to the back of the public book, which may cross it.
-  mutating func mergeCall(_ symbol: SymbolIndex) {
-    for side in Side.allCases {
-      while case let level = symbols.calls[Int(symbol)][side].best, level >= 0 {
-        var (slot, target) = (book.levels[level].head, Int32(-1))
-        while slot >= 0 {
-          let next = book.orders[slot].newer
-          makeWorking(slot)
-          book.enqueue(slot, &symbols.states[symbol], known: target)
-          (slot, target) = (next, book.orders[slot].level)
-        }
-        (book.levels[level].count, book.levels[level].quantity) = (0, 0)
-        book.levels.remove(&symbols.calls[Int(symbol)][side], level)
-      }
-    }
-    symbols.calls[Int(symbol)].all = CallBook.Count()
-    symbols.calls[Int(symbol)].counts = [:]
-  }
-
   private mutating func makeWorking(_ slot: Int32) {
     let index = book.orders[slot].conditional
     let slice = slice(slot)

@@ -35,7 +35,8 @@ extension Exchange {
     }
     work.spend(symbols.calls[Int(symbol)].count)
     setStatus(symbol, .trading, &events)
-    if !isAt(Behaviour.priceLimits) { mergeCall(symbol) }
+    // Earlier versions trade in the public book, which is then crossed.
+    if !isAt(Behaviour.priceLimits) { while releaseFromCall(symbol) {} }
     var left = result.volume
     while left > 0 {
       guard let (buy, sell) = firstOrders(symbol, at: result.price) else {
@@ -89,9 +90,9 @@ extension Exchange {
         price, quantity, symbol, completesOnlyBuy: left(buy) < left(sell),
         roundsUp: {
           guard isBuyerMaker || canPay($0, for: quantity, of: buy) else { return false }
-          return isBuyerMaker
-            == (quantity == left(maker)
-              && repays(book.orders[taker].side, price, quantity, symbol, &lost))
+          return roundsUp(
+            taker: book.orders[taker].side, completesMaker: quantity == left(maker), price,
+            quantity, symbol, &lost)
         })
     else { preconditionFailure("the trade's quote amount overflows") }
     book.orders[detail: taker].fractions.lost = lost

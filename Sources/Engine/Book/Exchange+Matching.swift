@@ -68,7 +68,8 @@ extension Exchange {
         price, quantity, symbol, completesOnlyBuy: isLast != isFilled && isLast == isBuyer,
         roundsUp: {
           guard !isBuyer || canPay($0, left: left, admission) else { return false }
-          isRoundedUp = isBuyer != (isFilled && repays(taker.side, price, quantity, symbol, &lost))
+          isRoundedUp = roundsUp(
+            taker: taker.side, completesMaker: isFilled, price, quantity, symbol, &lost)
           return isRoundedUp
         })
     else { preconditionFailure("the trade's quote amount overflows") }

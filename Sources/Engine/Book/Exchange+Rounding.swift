@@ -40,20 +40,20 @@ extension Exchange {
     return isUp ? quote + 1 : quote
   }
 
-  /// Returns whether an inexact fill that completes a resting order rounds in favour of a taker on `side`. It does if
-  /// it is lossy, and earlier such fills have cost the taker what it now gains. Updates `lost`.
-  func repays(
-    _ side: Side, _ price: Int64, _ quantity: Int64, _ symbol: SymbolIndex, _ lost: inout UInt32
+  /// Returns whether an inexact fill rounds up. It rounds against the taker, unless it is lossy, completes the resting
+  /// order, and brings the taker's `lost` to a whole unit. Updates `lost`.
+  func roundsUp(
+    taker side: Side, completesMaker: Bool, _ price: Int64, _ quantity: Int64,
+    _ symbol: SymbolIndex, _ lost: inout UInt32
   ) -> Bool {
-    guard isLossy(price, quantity, for: side, symbol), !injector.has(.dustUnrepaid) else {
-      return false
-    }
+    guard completesMaker, isLossy(price, quantity, for: side, symbol), !injector.has(.dustUnrepaid)
+    else { return side == .buy }
     // A lossy fill is worth less than 500 units, so the product fits.
     let unit = symbols.states[symbol].baseUnit
     let rest = price * quantity % unit
     let sum = Int64(lost) + (side == .buy ? unit - rest : rest)
     lost = UInt32(sum % unit)
-    return sum >= unit
+    return sum < unit ? side == .buy : side == .sell
   }
 
   /// Returns whether a buying taker can pay an amount for a fill, and then `left` at its limit price. Its funds cover
