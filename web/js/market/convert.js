@@ -11,9 +11,6 @@ import { amountFault, commission, isWorthy } from './rules.js';
 /** The part by which the price may move before the confirmation. Otherwise most quotes of a busy market fail. */
 const TOLERANCE = ONE / 500n;
 
-/** @param {bigint} a @param {bigint} b */
-const larger = (a, b) => (a > b ? a : b);
-
 /**
  * @typedef {import('./rules.js').Market} Market
  * @typedef {{ side: 'BUY' | 'SELL', price: bigint, amount: bigint, pays: bigint, gets: bigint, fee: bigint,
@@ -50,13 +47,17 @@ export function quoteOf(market, book, from, spend, rate) {
   const rounded = (/** @type {bigint} */ value) => (way * floor(way * value, unit * ONE)) / ONE;
   // Rounding goes against the taker. It costs at most as much as if each step were a trade, and at most 0.2 % plus two
   // units (docs/reference/trading-rules.md).
-  const [each, slack] = [rounded(exact), exact - way * (exact / 500n + 1n)];
-  const steps = isBuying ? larger(spend / each, ((floor(spend, unit) - 2n * unit) * ONE) / slack) : spend / step;
+  const [perStep, withLoss] = [rounded(exact), exact - way * (exact / 500n + 1n)];
+  let steps = spend / step;
+  if (isBuying) {
+    const [byStep, byLoss] = [spend / perStep, ((floor(spend, unit) - 2n * unit) * ONE) / withLoss];
+    steps = byStep > byLoss ? byStep : byLoss;
+  }
   const amount = steps * step;
   if (!isWorthy(market, price, amount)) return { fault: 'worth', value: market.worth };
   const [fault, value] = amount ? (amountFault(market, amount) ?? []) : ['least', market.least || step];
   if (fault) return { fault, value };
-  const total = way * larger(way * steps * each, way * rounded(steps * slack) - 2n * unit);
+  const total = tighter(side, steps * perStep, rounded(steps * withLoss) - way * 2n * unit);
   if (way * (steps * exact - total * ONE) * 50n > steps * exact) return { fault: 'rounding' };
   const [pays, gross] = isBuying ? [total, amount] : [amount, total];
   const fee = commission(market, isBuying, gross, rate, price);
