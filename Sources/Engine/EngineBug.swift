@@ -154,7 +154,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case cancelsWait
   /// A pending stop expires if the other leg of its pair fails.
   case pairFailsTogether
-  /// A fill's quote amount rounds down, whoever the taker is.
+  /// A fill's quote amount rounds down even if the taker is the buyer.
   case amountRoundsDown
   /// Every tiny resting order gains from rounding.
   case dustUnrepaid

@@ -66,7 +66,7 @@ struct NaiveSymbol {
   var indicatedAt: Int64 = 0
   /// Each order's exact commissions in hundred-millionths of a unit, in the received and the discount asset.
   var exactFees: [OrderID: [Int128]] = [:]
-  /// What each order would have lost as the taker of tiny resting orders.
+  /// Each taker's total rounding loss in lossy fills that completed resting orders, before any repayment.
   var losses: [OrderID: Int128] = [:]
 
   var watchesPrices: Bool {

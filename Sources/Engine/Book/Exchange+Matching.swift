@@ -1,9 +1,8 @@
 // Exchange+Matching: matches a taker against the opposite side of the book in price-time priority. Settlement
 // is immediate: each trade is posted to the ledger as it is matched.
 //
-// Invariants: trades execute at the maker's price. A fill never
-// exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were
-// already checked (Exchange+Plan).
+// Invariants: trades execute at the maker's price. A fill never exceeds either order's remaining quantity. Matching
+// cannot fail, because the taker's funds were already checked (Exchange+Plan).
 // Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees),
 // volume and rebates (FeeTiers).
 

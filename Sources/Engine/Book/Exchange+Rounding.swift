@@ -1,4 +1,4 @@
-// Exchange+Rounding: rounds a fill's quote amount against the taker, so that the choice of small fills never pays.
+// Exchange+Rounding: rounds a fill's quote amount against the taker, so that nobody gains from small fills.
 //
 // A fill is lossy if rounding changes its value by more than 0.2 %. The owner of a resting order could gain that from
 // every taker, so an iceberg's slice is never lossy, and lossy fills that complete resting orders round together.
@@ -8,11 +8,12 @@ import Schema
 
 /// The parts of a unit that an order carries from one fill to the next.
 struct RoundingFractions: Equatable {
-  /// By how much its exact commission in the received asset exceeds a whole number, in `Amounts.rateUnit`ths.
+  /// The fractional part of its exact commission in the received asset, in `Amounts.rateUnit`ths.
   var received: UInt32 = 0
   /// The same in the discount asset.
   var discounted: UInt32 = 0
-  /// What it has lost as the taker of lossy fills that completed resting orders, in `baseUnit`ths.
+  /// Its rounding loss as a taker that has not been repaid yet (see `Exchange.roundsUp`). `baseUnit` equals one unit
+  /// of the quote asset here.
   var lost: UInt32 = 0
 
   var isValid: Bool { max(received, discounted, lost) < Amounts.rateUnit }
@@ -23,7 +24,7 @@ extension Exchange {
   ///
   /// - Parameters:
   ///   - completesOnlyBuy: Below `Behaviour.takerRounding`, only such a fill rounds up, and only if it is lossy.
-  ///   - roundsUp: Decides from that version on. It gets the amount rounded up.
+  ///   - roundsUp: From that version on, returns whether to round up. Its argument is the amount rounded up.
   @inline(__always)
   func quoteAmount(
     _ price: Int64, _ quantity: Int64, _ symbol: SymbolIndex,

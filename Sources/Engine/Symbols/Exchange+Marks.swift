@@ -1,7 +1,7 @@
 // Exchange+Marks: moves each market's mark, and derives from it the limit of market orders and the prices for stops.
 //
 // Invariants: between commands, the market price of a trading symbol lies between its best bid and ask. The mark
-// stands still while nobody can trade. All marks are empty below `Behaviour.priceLimits`.
+// does not move while the market is closed or in a call. No market has a mark below `Behaviour.priceLimits`.
 // Not here: the mark's speed (Mark), the limit of a stop (Exchange+TriggeredStops).
 
 import Schema
@@ -116,7 +116,7 @@ extension Exchange {
 
   // MARK: Market orders
 
-  /// Narrows a market order's range to the slippage limit. Before the first trade, the midpoint stands in for the mark.
+  /// Narrows a market order's range to the slippage limit. Before the first trade, it uses the midpoint as the mark.
   func limitSlippage(_ side: Side, _ admission: inout OrderAdmission) {
     let symbol = admission.symbol
     var mark = symbols.marks[Int(symbol)].price

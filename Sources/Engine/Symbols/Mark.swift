@@ -2,12 +2,12 @@
 //
 // The lag gives market makers time to quote again after one order has swept the book.
 // Invariant: while the mark differs from the market price, `nextStep` is the first time at which it can move.
-// Not here: what sets the market price, and what the mark limits (Exchange+Marks).
+// Not here: setting the market price, and applying the mark to orders (Exchange+Marks).
 
 import Schema
 import Wire
 
-/// A price with binary places. A step of 2 % can be far smaller than a unit of the quote asset.
+/// A fixed-point price. A step of 2 % can be far smaller than a unit of the quote asset.
 struct FinePrice: Comparable {
   private static let places = 20
 
@@ -39,7 +39,7 @@ struct Mark {
   private static let movesMax = Int(period / slice) + 1
   static let bytesMax = 34 + 2 * movesMax * 24
 
-  /// A price that the mark has left, and the time of that.
+  /// The mark's price before a move, and the time of the move.
   private typealias Move = (from: FinePrice, time: Int64)
 
   /// The price of the last trade, or of a later quote beyond it. It is 0 while the mark is empty.

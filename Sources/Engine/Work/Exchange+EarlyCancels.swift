@@ -1,7 +1,7 @@
 // Exchange+EarlyCancels: runs the cancels of a batch or cancel-replace ahead of its orders, if those must wait.
 //
-// Otherwise a market maker's old quotes would stay exposed to the very stops that its new ones wait for.
-// Invariant: once the cancels have run, the reply reports them, whatever becomes of the orders.
+// Otherwise a market maker's old quotes would stay exposed to the stops that its new ones wait for.
+// Invariant: once the cancels have run, the reply reports them, even if the orders fail.
 // Not here: which requests wait (Exchange+Deferral).
 
 import Schema
