@@ -1,6 +1,7 @@
 // ReadModel+ReferencePrice: the price that the engine's bands and execution range surround.
 //
-// Invariant: each price equals that of the engine at the same log index and time.
+// Invariant: each price equals that of the engine at the same log index and time. They can differ by a
+// fill's rounding while the period has a trade from before `Behaviour.takerRounding`.
 // Not here: `avgPrice`, whose period is always five minutes (ReadModel+Market).
 
 import Schema

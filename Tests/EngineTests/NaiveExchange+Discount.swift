@@ -88,8 +88,10 @@ extension NaiveExchange {
     var fee = NaiveFee(amount: 0, asset: view.side == .buy ? info.base : info.quote, rate: rate)
     if rate < 0 { return fee }
     let totals = symbols[s].exactFees[view.id] ?? [0, 0]
-    func increase(_ total: Int128, by exact: Int128) -> Int128 {
-      Self.ceilDivide(total + exact, 100_000_000) - Self.ceilDivide(total, 100_000_000)
+    func increase(_ total: Int128, by exact: Int128, isCoarse: Bool) -> Int128 {
+      isCoarse
+        ? (total + exact) / 100_000_000 - total / 100_000_000
+        : Self.ceilDivide(total + exact, 100_000_000) - Self.ceilDivide(total, 100_000_000)
     }
     let asset = settings.discount.asset
     let name = NaiveName(account: view.account, asset: asset)
@@ -98,7 +100,8 @@ extension NaiveExchange {
     let lowerRate = Int128(isMaker ? terms.maker : terms.taker)
     if asset.value != 0, terms.isOn,
       let exact = exactValue(lowerRate, in: asset, quantity, quote, s, stamp),
-      case let lower = increase(totals[1], by: exact), lower <= free,
+      case let isCoarse = quote * lowerRate * 10 > exact * symbols[s].quoteUnit,
+      case let lower = increase(totals[1], by: exact, isCoarse: isCoarse), lower <= free,
       isMaker || lower <= feeBudget ?? lower
     {
       fee = NaiveFee(amount: lower, asset: asset, rate: lowerRate)
@@ -106,12 +109,8 @@ extension NaiveExchange {
       if !isMaker, let budget = feeBudget { feeBudget = budget - lower }
     } else {
       let balance = balances[NaiveName(account: view.account, asset: fee.asset)]?.free ?? 0
-      let roundsDown =
-        view.side == .buy && symbols[s].isCoarse(at: view.price > 0 ? view.price : price)
-      let due =
-        roundsDown
-        ? (totals[0] + received * rate) / 100_000_000 - totals[0] / 100_000_000
-        : increase(totals[0], by: received * rate)
+      let isCoarse = view.side == .buy && symbols[s].isCoarse(at: price)
+      let due = increase(totals[0], by: received * rate, isCoarse: isCoarse)
       fee.amount = min(due, balance)
       symbols[s].exactFees[view.id] = [totals[0] + received * rate, totals[1]]
     }

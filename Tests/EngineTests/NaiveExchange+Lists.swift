@@ -38,17 +38,19 @@ extension NaiveExchange {
     var plans: [NaivePlan?] = [try checkAdmission(list.legs[0], s, stamp)]
     if list.kind == .oco { plans.append(try checkAdmission(list.legs[1], s, stamp)) }
     while plans.count < list.legs.count { plans.append(nil) }
-    if list.kind != .oco { try checkPending(list, s, stamp) }
+    if list.kind != .oco { try checkPending(list, at: plans[0]!.price, s, stamp) }
     return execute(list, plans, s, stamp)
   }
 
-  private func checkPending(_ list: PlaceOrderList, _ s: Int, _ stamp: Int64) throws(Rejection) {
+  private func checkPending(_ list: PlaceOrderList, at first: Int64, _ s: Int, _ stamp: Int64)
+    throws(Rejection)
+  {
     let (rates, quantity) = (
       rates(list.account, .buy, symbols[s].info, stamp), list.legs[0].quantity
     )
     let exact = Int128(quantity) * Int128(max(rates.maker, rates.taker))
     let fee =
-      symbols[s].isCoarse(at: list.legs[0].price)
+      symbols[s].isCoarse(at: first)
       ? exact / 100_000_000 : Self.ceilDivide(exact, 100_000_000)
     if list.kind.passesProceeds, Int128(quantity) - fee < symbols[s].info.filters.stepSize {
       throw .filterLotSize

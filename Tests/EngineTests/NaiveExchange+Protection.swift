@@ -87,10 +87,9 @@ extension NaiveSymbol {
   }
 
   /// Returns whether a unit of the base asset is worth more than a tenth of the quote asset.
-  func isCoarse(at price: Int64) -> Bool {
-    let quoteUnit: Int128 = info.quote == World.base ? 10_000 : 100
-    return Int128(price) * 10 > unit * quoteUnit
-  }
+  func isCoarse(at price: Int64) -> Bool { Int128(price) * 10 > unit * quoteUnit }
+
+  var quoteUnit: Int128 { info.quote == World.base ? 10_000 : 100 }
 
   private func loss(_ price: Int64, _ quantity: Int128, up: Bool) -> Int128 {
     abs(quote(price, quantity, up: up) * unit - Int128(price) * quantity)

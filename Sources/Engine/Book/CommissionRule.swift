@@ -35,10 +35,17 @@ extension Exchange {
   }
 
   /// Returns whether commission in the base asset rounds up: the asset has decimals, and its smallest unit is worth at
-  /// most a tenth of the quote asset. The buyer's `limit` counts if it has one, so that all its fills agree.
+  /// most a tenth of the quote asset.
   @inline(__always)
-  func isBaseDivisible(_ symbol: SymbolIndex, limit: Int64, _ price: Int64) -> Bool {
+  func isBaseDivisible(_ symbol: SymbolIndex, at price: Int64) -> Bool {
     let (base, quote) = (symbols.states[symbol].baseUnit, symbols.states[symbol].quoteUnit)
-    return base > 1 && (limit > 0 ? limit : price) <= base * quote / 10
+    return base > 1 && price <= base * quote / 10
+  }
+
+  /// Returns the same for the discount asset, given one commission's exact value in that asset and in the quote asset.
+  func isDiscountDivisible(_ symbol: SymbolIndex, exact: Int128, inQuote: Int128) -> Bool {
+    let (bound, isHuge) = exact.multipliedReportingOverflow(
+      by: Int128(symbols.states[symbol].quoteUnit))
+    return discount.routes.unit > 1 && (isHuge || inQuote * 10 <= bound)
   }
 }

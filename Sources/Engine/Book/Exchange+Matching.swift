@@ -167,8 +167,7 @@ extension Exchange {
     let quoteAsset = symbols.states[symbol].quote
     let rule = commissionRule
     let price = book.orders[maker].price
-    let isDivisible = isBaseDivisible(
-      symbol, limit: taker.side == .buy ? taker.price : price, price)
+    let isDivisible = isBaseDivisible(symbol, at: price)
     if taker.side == .buy {
       let takerFee = rule.fee(
         on: quantity, rate: taker.takerRate, isDivisible: isDivisible, &book.takerFractions.received

@@ -30,7 +30,6 @@ private struct TradeSide {
   var account: AccountIndex
   /// The order's slot, or -1 for a taker that is matching.
   var slot: Int32
-  var limit: Int64
   var received: AssetID
   var amount: Int64
   var rate: Int64
@@ -156,7 +155,7 @@ extension Exchange {
     let (isBuyer, isMaker) = (view.side == .buy, slot >= 0)
     let terms = view.extras.discount
     return TradeSide(
-      account: account, slot: slot, limit: view.price,
+      account: account, slot: slot,
       received: isBuyer ? symbols.states[symbol].base : symbols.states[symbol].quote,
       amount: isBuyer ? quantity : quote, rate: isMaker ? view.makerRate : view.takerRate,
       discounted: discount.isOn && terms.isOn ? Int64(isMaker ? terms.maker : terms.taker) : nil,
@@ -181,8 +180,9 @@ extension Exchange {
       let share = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp)
     {
       var fraction = fractions.discounted
-      let fee = commissionRule.fee(
-        exact: share.exact, isDivisible: discount.routes.unit > 1, &fraction)
+      let isDivisible = isDiscountDivisible(
+        symbol, exact: share.exact, inQuote: Int128(quote) * Int128(rate))
+      let fee = commissionRule.fee(exact: share.exact, isDivisible: isDivisible, &fraction)
       if fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget {
         pay(fee, discount.asset, side.account)
         if side.budget != .max { discount.budget -= fee }
@@ -191,8 +191,7 @@ extension Exchange {
       }
     }
     let isDivisible =
-      side.received == symbols.states[symbol].quote
-      || isBaseDivisible(symbol, limit: side.limit, price)
+      side.received == symbols.states[symbol].quote || isBaseDivisible(symbol, at: price)
     let due = commissionRule.fee(
       on: side.amount, rate: side.rate, isDivisible: isDivisible, &fractions.received)
     // In a tiny self-trade, the buyer's commission can have taken the unit that the seller has received.

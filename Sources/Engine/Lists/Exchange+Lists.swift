@@ -41,7 +41,7 @@ extension Exchange {
     try checkIDs(list, account, symbol, stamp)
     let first = try evaluate(list.legs[0], account, stamp)
     let second = list.kind == .oco ? try evaluate(list.legs[1], account, stamp) : nil
-    try checkPendingLegs(list, account, symbol, stamp)
+    try checkPendingLegs(list, firstPrice: first.price, account, symbol, stamp)
     return execute(list, account, symbol, first, second, stamp, &events)
   }
 

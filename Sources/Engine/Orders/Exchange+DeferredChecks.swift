@@ -44,12 +44,13 @@ extension Exchange {
   /// Checks the pending legs of a new list against the limits that depend on their size. A leg that sells proceeds
   /// is checked with the first leg's quantity, which is the most that it can get.
   mutating func checkPendingLegs(
-    _ list: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
+    _ list: PlaceOrderList, firstPrice: Int64, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ stamp: Int64
   ) throws(Rejection) {
     guard list.kind.hasPendingLegs, isAt(Behaviour.liveFilters) else { return }
     let (first, unit) = (list.legs[0], symbols.states[symbol].baseUnit)
     let reference = symbols.referencePrice(symbol, at: stamp)
-    if list.kind.passesProceeds { try checkProceeds(of: first, symbol, stamp) }
+    if list.kind.passesProceeds { try checkProceeds(of: first, at: firstPrice, symbol, stamp) }
     for var leg in list.legs.dropFirst() {
       if list.kind.passesProceeds {
         leg.quantity = first.quantity
@@ -68,15 +69,15 @@ extension Exchange {
   }
 
   /// Rejects a first leg whose commission could leave less than one step to sell.
-  private mutating func checkProceeds(of first: PlaceOrder, _ symbol: SymbolIndex, _ stamp: Int64)
-    throws(Rejection)
-  {
+  private mutating func checkProceeds(
+    of first: PlaceOrder, at price: Int64, _ symbol: SymbolIndex, _ stamp: Int64
+  ) throws(Rejection) {
     let tier = symbols.states[symbol].usesTiers ? feeTier(of: first.account, at: stamp) : nil
     let rates = frozenRates(first.account, first.side, symbol, tier)
     var fraction: UInt32 = 0
     let fee = commissionRule.fee(
       on: first.quantity, rate: max(0, rates.maker, rates.taker),
-      isDivisible: isBaseDivisible(symbol, limit: first.price, 0), &fraction)
+      isDivisible: isBaseDivisible(symbol, at: price), &fraction)
     guard first.quantity - fee >= symbols.states[symbol].filters.stepSize else {
       throw .filterLotSize
     }
