@@ -234,7 +234,9 @@ def test_clients_that_read_slowly_cannot_hold_up_a_replay():
         resumed.ask("userDataStream.subscribe.signature", **signed(trader, recvWindow=60_000, after=first))
         assert resumed.answer()["status"] == 200
         assert resumed.answer()["event"]["sequence"] == second
-        assert 0 < cut() < len(reader.links)
+        # The replay resumes when connections are chosen. Their event loops close and count them later.
+        until(10, "no connection is closed", cut)
+        assert cut() < len(reader.links)
 
 
 def bid_slices(cluster, count):
