@@ -98,8 +98,11 @@ def test_a_customer_links_the_provider_and_still_needs_the_code(page: Page, site
     press(page, "Link")
     expect(page.get_by_text("Linked: trinity@example.com")).to_be_visible()
 
+    # A page that loses its session adds a notice to the open dialog, which would move the button during the click.
+    with page.expect_response("**/castle/v1/logout"):
+        page.locator(".header-account").click()
     page.context.clear_cookies()
-    page.goto(provider.site + "/#openid")
+    open_login(page, site)
     press(page, "Continue with Acme <ID>")
     authorize(page, "trinity")
     page.get_by_label("Authenticator code").fill(totp(secret, step=1))
