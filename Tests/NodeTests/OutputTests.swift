@@ -62,6 +62,17 @@ private let second: Int64 = 1_000_000
     #expect(!budget.isScarce)
   }
 
+  @Test func `scarcity lasts while a reader with old figures is checked`() {
+    let (budget, large, small) = (OutputBudget(), Holder(), Holder())
+    budget.report(.init(bytes: 60 << 20, progress: 0), of: large, at: 0)
+    budget.report(.init(bytes: 50 << 20, progress: 0), of: small, at: 0)
+    budget.report(.init(bytes: 50 << 20, progress: second), of: small, at: second)
+    #expect(large.isChosen.exchange(false, ordering: .relaxed) == true)
+    budget.report(.init(bytes: 60 << 20, progress: second), of: large, at: second)
+    #expect(large.isChosen.load(ordering: .relaxed) == true)
+    #expect(budget.usedBytes == 50 << 20)
+  }
+
   @Test func `any number of readers may each hold one turn of a stream`() {
     let (budget, holders) = (OutputBudget(), (0..<10_000).map { _ in Holder() })
     for holder in holders {

@@ -53,6 +53,8 @@ final class OutputBudget: Sendable {
     var socketBytes = 0
     var nextSearch = (time: Int64.min, bytes: 0)
     var scarceSince: Int64?
+    /// The chosen connections that have not reported since. Their output may return, so it ends no scarcity yet.
+    var undecided: Set<ObjectIdentifier> = []
 
     mutating func set(_ holding: Holding?, of holder: any OutputHolder) {
       let id = ObjectIdentifier(holder)
@@ -106,9 +108,17 @@ final class OutputBudget: Sendable {
   func report(_ holding: Holding?, of holder: any OutputHolder, at now: Int64) {
     let chosen = state.withLock { state in
       state.set(holding, of: holder)
+      let isLast =
+        state.undecided.remove(ObjectIdentifier(holder)) != nil && state.undecided.isEmpty
+      // The last search counted on closing a client that reads.
+      if isLast, holding != nil { state.nextSearch.time = now }
       let chosen = holding == nil ? [] : choose(&state, at: now)
       connections.store(state.bytes, ordering: .relaxed)
-      state.scarceSince = isScarce ? state.scarceSince ?? now : nil
+      if isScarce {
+        state.scarceSince = state.scarceSince ?? now
+      } else if state.undecided.isEmpty {
+        state.scarceSince = nil
+      }
       return chosen
     }
     for (holder, timeout) in chosen { holder.close(ifStalledFor: timeout) }
@@ -120,6 +130,7 @@ final class OutputBudget: Sendable {
     func take(_ entries: [Entry], timeout: Int64) {
       for (holder, holding) in entries where holding.stallTime(at: now) >= timeout {
         state.set(nil, of: holder)
+        state.undecided.insert(ObjectIdentifier(holder))
         chosen.append((holder, timeout))
       }
     }
