@@ -33,8 +33,8 @@ struct NaiveUsers {
   /// Whether the last command has a record only if the engine still held a session that had expired.
   var isRecordOptional = false
   var accounts: [AccountID]
-  /// The account of each active key that can withdraw.
-  var withdrawalKeys: [AccountID] = []
+  /// The active keys.
+  var keys: [(account: AccountID, canWithdraw: Bool, createdAt: Int64)] = []
   var links: [(identity: ShortHash, owner: IdentityOwner, linkedAt: Int64)] = []
 
   /// Returns the reply, or `nil` if the command is rejected and the state is unchanged.
@@ -247,7 +247,7 @@ struct NaiveUsers {
     users[at].heldUntil = max(users[at].heldUntil, stamp + hours * Self.hour)
   }
 
-  /// Revokes withdrawal keys and removes a suspect identity. Each change gets an audit record.
+  /// Revokes withdrawal keys and recent keys, and removes a suspect identity. Each change gets an audit record.
   private mutating func recover(_ at: Int, _ stamp: Int64, isReset: Bool = false) {
     if let link = link(of: users[at].id), users[at].hasPassword {
       let time = links[link].linkedAt
@@ -257,8 +257,11 @@ struct NaiveUsers {
       }
     }
     let account = users[at].account
-    records += UInt64(withdrawalKeys.count { $0 == account })
-    withdrawalKeys.removeAll { $0 == account }
+    let before = keys.count
+    keys.removeAll {
+      $0.account == account && ($0.canWithdraw || stamp - $0.createdAt < 168 * Self.hour)
+    }
+    records += UInt64(before - keys.count)
   }
 
   // MARK: What is done
@@ -284,8 +287,8 @@ struct NaiveUsers {
       if create.permissions.contains(.withdraw) {
         // The accounts from the setup may only trade, so their keys cannot withdraw.
         try check(!accounts.prefix(3).contains(create.account))
-        withdrawalKeys.append(create.account)
       }
+      keys.append((create.account, create.permissions.contains(.withdraw), stamp))
       return .key(.admin)
     case .users(let command): return try execute(command, key, actor, stamp)
     default: throw Rejected()
@@ -334,7 +337,7 @@ struct NaiveUsers {
       erased.isWatched = users[at].isWatched
       users[at] = erased
       links.removeAll { $0.owner.user == id }
-      withdrawalKeys.removeAll { $0 == erased.account }
+      keys.removeAll { $0.account == erased.account }
     case .setPolicy(let new):
       if new.requiresUsers, new != policy {
         try check(

@@ -28,11 +28,12 @@ struct RecoveryTests {
   }
 
   @Test func `a recovery voids the credentials, keys and payees, and holds withdrawals`() throws {
-    // A lock revokes only the keys that can withdraw.
     guard case .key(let key) = venue.world.run(.createKey(KeyTermsTests.create(.plain))) else {
       Issue.record("the key was not created")
       return
     }
+    // A lock would revoke a recent key.
+    venue.world.stamp += 8 * User.day
     #expect(venue.world.run(Self.recover(version: try lock(customer))) == .done)
     let user = try venue.user(customer)
     #expect(

@@ -183,6 +183,7 @@ struct RandomUserCommands {
     world.begin(World.setUp(accounts: 3))
     world.exchange.injector = BugInjector(bug)
     var naive = NaiveUsers(accounts: (0..<3).map(World.account))
+    naive.keys = naive.accounts.map { ($0, false, world.stamp) }
     naive.records = world.exchange.trailHead.number
     var commands = RandomUserCommands(seed: seed)
     var accepted: [String: Int] = [:]

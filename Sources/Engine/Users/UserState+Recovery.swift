@@ -32,11 +32,11 @@ enum RecoveryCause: String {
 }
 
 extension UserState {
-  /// The time for which a payee still counts as recent after it becomes usable. The period equals the lifetime of
-  /// the account lock link in the email that announces the payee.
-  private static let recentPayeeAge = 7 * Attempt.day
+  /// The time for which a key is recent after its creation, and a payee after it becomes usable. The period equals the
+  /// lifetime of the account lock link in the email that announces them.
+  private static let recentAge = 7 * Attempt.day
 
-  /// Revokes the user's withdrawal keys and a suspect identity. Except after an ordinary password change,
+  /// Revokes the user's withdrawal keys, recent keys and a suspect identity. Except after an ordinary password change,
   /// also removes recent payees and cancels unclaimed withdrawals to them.
   mutating func secureAccount(
     of user: Int32, after cause: RecoveryCause, _ stamp: Int64, _ funds: inout FundsState,
@@ -47,15 +47,18 @@ extension UserState {
       return
     }
     var changes: [(action: String, details: String)] = []
+    // A key that can only trade could still give the funds away at a bad price.
+    let recent = shared.isAt(Behaviour.recentKeys) ? stamp - Self.recentAge : .max
     for var key in shared.accounts.keys(under: index)
-    where key.permissions.contains(.withdraw) && key.isActive(at: stamp) {
+    where (key.permissions.contains(.withdraw) || key.createdAt > recent) && key.isActive(at: stamp)
+    {
       key.revoked = true
       shared.rewrite(key, &events)
       changes.append(("key.revoke", "key=\(key.apiKey.prefix(8))..."))
     }
     let payees =
       cause == .password
-      ? [] : funds.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
+      ? [] : funds.removePayees(of: account, usableAfter: stamp - Self.recentAge, &shared)
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
       // The network's format is not consulted, because it may have changed since the request.
@@ -106,7 +109,6 @@ extension UserState {
     passkeys.remove(nil, of: user.id, &shared.writer)
     identities.remove(user.id, &shared.writer)
     funds.removePayees(of: user.account, &shared)
-    // A key that can only trade could still give the funds away at a bad price.
     for var key in shared.accounts.keys(under: account) where !key.revoked {
       key.revoked = true
       shared.rewrite(key, &events)

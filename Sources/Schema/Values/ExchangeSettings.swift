@@ -245,6 +245,9 @@ public enum Behaviour {
   /// Amounts round against the taker, and commission rounds up on an order's running total.
   @inlinable public static var takerRounding: UInt32 { 24 }
 
+  /// A recovery event revokes all recent API keys.
+  @inlinable public static var recentKeys: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -20,14 +20,14 @@ struct RecoveryTests {
   private var customers: CustomerFixture { funds.customers }
   private var venue: Venue { funds.venue }
 
-  /// Ada has an old payee, a recent one, a trading key, and withdrawal keys for her account and a sub-account.
+  /// Ada has an old payee and a recent one, old keys for trading and withdrawals, and a sub-account's withdrawal key.
   init() throws {
     funds = try FundsFixture()
     _ = try funds.addPayee()
+    try funds.addAPIKeys()
     funds.customers.advance(9 * 86_400)
     try funds.login()
     _ = try funds.addPayee(Self.recent)
-    try funds.addAPIKeys()
     var sub = CreateAccount(
       name: "sub", permissions: [.withdraw], limits: .standard, apiKey: Self.subAccountKey,
       sealedSecret: [])
@@ -64,6 +64,24 @@ struct RecoveryTests {
     let body = #"{"token":"\#(token)","password":"\#(Self.newPassword)","code":"\#(funds.code())"}"#
     let response = customers.send("POST", "recover/confirm", body, by: TestBrowser())
     try #require(response.status == 200, "\(response.text)")
+  }
+
+  @Test(arguments: ["reset", "change", "lock"])
+  func `an intruder's trading key ends, and the owner's older one stays`(event: String) throws {
+    let created = funds.send("POST", "keys", #"{"code":"\#(funds.code())"}"#)
+    let key = try #require(created.json["apiKey"]?.text, "\(created.text)")
+    customers.advance(6 * 86_400)
+    try funds.login()
+    switch event {
+    case "reset": try resetPassword()
+    case "lock": try set(.state(.locked))
+    default:
+      let body =
+        #"{"current":"\#(CustomerFixture.password)","new":"\#(Self.newPassword)","code":"\#(funds.code())"}"#
+      #expect(funds.send("POST", "password", body).status == 200)
+    }
+    #expect(customers.directory.key(named: key)?.revoked == true)
+    #expect(livingKeys == [FundsFixture.tradingKey])
   }
 
   @Test func `a password change revokes withdrawal keys and keeps payees`() throws {
