@@ -2,8 +2,8 @@
 // authorises the sender, checks the proof of authentication, runs or proposes the command, consumes
 // the proof and writes the audit record.
 //
-// Invariants: a command is rejected before anything changes. Only an accepted command consumes a
-// code. None of these steps apply below `Behaviour.users`.
+// Invariants: a command is rejected before anything changes, except that its proof's attempt is returned. Only an
+// accepted command consumes a code. None of these steps apply below `Behaviour.users`.
 // Not here: the individual checks (UserState+Authorisation), the commands (Exchange+Commands).
 
 import Schema
@@ -16,6 +16,20 @@ extension Exchange {
     guard isAt(Behaviour.users) else {
       return try execute(command, Actor(key: key, acting: key), stamp, &events)
     }
+    do {
+      return try authoriseAndRun(command, key, stamp, &events)
+    } catch {
+      // A node adds a proof only after it has verified the password or code.
+      if case .proven = command, key.isSession, isAt(Behaviour.returnedAttempts) {
+        users.returnAttempt(BookAttempt.subject(of: key), &shared)
+      }
+      throw error
+    }
+  }
+
+  private mutating func authoriseAndRun(
+    _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
     var (command, proof, device) = (command, Proof?.none, [UInt8]())
     if case .proven(let proven) = command {
       (command, proof, device) = (proven.command, proven.proof, proven.device)

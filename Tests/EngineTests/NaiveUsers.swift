@@ -37,13 +37,18 @@ struct NaiveUsers {
   var keys: [(account: AccountID, canWithdraw: Bool, createdAt: Int64)] = []
   var links: [(identity: ShortHash, owner: IdentityOwner, linkedAt: Int64)] = []
 
-  /// Returns the reply, or `nil` if the command is rejected and the state is unchanged.
+  /// Returns the reply, or `nil` if the command is rejected. A rejection changes only its session's attempts.
   mutating func apply(_ command: Command, _ key: KeyID, _ stamp: Int64) -> Reply? {
     let before = self
     do {
       return try run(command, key, stamp)
     } catch {
       self = before
+      let subject = BookAttempt.subject(of: key)
+      if case .proven = command, key.isSession, let count = tries[subject]?.count {
+        tries[subject]?.count = count - 1
+        if count == 1 { tries[subject] = nil }
+      }
       return nil
     }
   }

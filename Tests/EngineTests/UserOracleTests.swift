@@ -193,7 +193,12 @@ struct RandomUserCommands {
         world.stamp += commands.random.pick(0...30) * NaiveUsers.hour
       }
       let (command, key) = commands.next(naive, world.stamp)
-      let hash = world.collect()
+      let attempts = RowKeys.attempt(BookAttempt.subject(of: key))
+      func hashWithoutAttempts() -> UInt128 {
+        world.collect()
+          &- (world.rows.row(attempts).map { RowHash.of(key: attempts, value: $0) } ?? 0)
+      }
+      let hash = hashWithoutAttempts()
       let reply = world.run(command, key: key)
       let wanted = naive.apply(command, key, world.stamp)
       let place = "seed \(seed) step \(step): \(command) by \(key)"
@@ -204,8 +209,14 @@ struct RandomUserCommands {
       case .user, .wait: if reply != wanted { return "\(place): \(reply), not \(wanted as Any)" }
       case .key where key == .edge: if reply != wanted { return "\(place): \(reply)" }
       case .rejected:
-        if world.collect() != hash || !world.lastEvents.isEmpty {
+        if hashWithoutAttempts() != hash || !world.lastEvents.isEmpty {
           return "\(place): a rejection changed state"
+        }
+        let count = try world.rows.row(attempts).map {
+          Int(try EngineRows.decodeAttempts(value: $0).count)
+        }
+        if let count, count != naive.tries[BookAttempt.subject(of: key)]?.count {
+          return "\(place): \(count) attempts remain"
         }
       default: accepted["\(command)".prefix { $0 != "(" }.description, default: 0] += 1
       }

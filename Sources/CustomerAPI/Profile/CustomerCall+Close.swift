@@ -45,14 +45,17 @@ extension CustomerCall {
       readState(caller) { model, _ in
         let balances = try ClosingBalances(of: user.account, model)
         var close = SetUser(user: user.id, change: .state(.closed))
+        // Without the hash, the engine rejects the command, and does not count the correct password as a failure.
+        var refusal = UserError.state(.closeBalance)
         if let hash = balances.forfeit {
-          guard forfeit == Self.text(hash) else {
-            throw UserError.state(forfeit == nil ? .closeDust : .closeChanged)
+          if forfeit == Self.text(hash) {
+            close.forfeited = hash
+          } else {
+            refusal = .state(forfeit == nil ? .closeDust : .closeChanged)
           }
-          close.forfeited = hash
         }
         let command = proven(.users(.setUser(close)), proof, secrets)
-        return write(command, caller, errors: [.userStateRefused: .state(.closeBalance)]) {
+        return write(command, caller, errors: [.userStateRefused: refusal]) {
           [cookies = api.cookies] _ in
           var response = Self.done
           response.headers = cookies.logoutHeaders

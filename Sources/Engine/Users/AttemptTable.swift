@@ -136,8 +136,21 @@ extension UserState {
     clearAttempts(attempt.subject, &shared)
     attempt.count += 1
     attempt.last = stamp
+    add(attempt, &shared)
+  }
+
+  private mutating func add(_ attempt: Attempt, _ shared: inout SharedState) {
     attempts.set(attempt)
     shared.writer.write(RowKeys.attempt(attempt.subject), Self.row(attempt), replacing: 0)
+  }
+
+  /// Stops counting one attempt. The others remain, because a code that no command consumes could otherwise be sent
+  /// between guesses at the password.
+  mutating func returnAttempt(_ subject: ShortHash, _ shared: inout SharedState) {
+    guard var attempt = attempts[subject] else { return }
+    clearAttempts(subject, &shared)
+    attempt.count -= 1
+    if attempt.count > 0 { add(attempt, &shared) }
   }
 
   /// Clears a subject's attempts, for example after successful authentication.

@@ -248,6 +248,9 @@ public enum Behaviour {
   /// A recovery event revokes all recent API keys.
   @inlinable public static var recentKeys: UInt32 { 24 }
 
+  /// A correct password or code does not count as a failed attempt if its command is rejected.
+  @inlinable public static var returnedAttempts: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

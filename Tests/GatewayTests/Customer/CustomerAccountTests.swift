@@ -200,6 +200,23 @@ import Wire
     #expect(customers.send("GET", "me", by: browser).code == "login")
   }
 
+  @Test func `correct passwords of rejected requests neither end a session nor excuse wrong ones`()
+    throws
+  {
+    let ada = try customers.customer("ada@example.com")
+    func createKey(_ password: String) -> Response {
+      customers.advance(10)
+      return customers.send("POST", "keys", #"{"password":"\#(password)"}"#, by: ada)
+    }
+    for _ in 0..<10 { #expect(createKey(CustomerFixture.password).status == 200) }
+    for _ in 0..<4 {
+      #expect(createKey("wrong").code == "wrong")
+      for _ in 0..<6 { #expect(createKey(CustomerFixture.password).code == "full") }
+    }
+    #expect(createKey("wrong").code == "wrong")
+    #expect(customers.send("GET", "me", by: ada).status == 401)
+  }
+
   @Test func `a password reset link also requires a code`() throws {
     let browser = try customers.customer("ada@example.com")
     let (factor, _) = try customers.addFactor(browser)
