@@ -370,7 +370,7 @@ struct NaiveUsers {
     switch command {
     case .signUp(let user, let new):
       try check(policy.signUp == .open || policy.signUp == .approval && user.state == .pending)
-      try check(!links.contains { $0.identity == new.proof.identity })
+      try take(new.proof.identity)
       let id = UserID(UInt64(users.count) + 1)
       links.append((new.proof.identity, IdentityOwner(user: id, usedAt: 0), stamp))
       return try add(user, stamp)
@@ -380,7 +380,8 @@ struct NaiveUsers {
       links[at].owner.usedAt = proof.startedAt
       return try open(session, stamp, needsPassword: false)
     case .link(let id, let new):
-      try check(link(of: id) == nil && !links.contains { $0.identity == new.proof.identity })
+      try check(link(of: id) == nil)
+      try take(new.proof.identity)
       let owner = IdentityOwner(user: id, usedAt: new.proof.startedAt)
       links.append((new.proof.identity, owner, stamp))
       try changeOwnLink(id, key, actor, stamp)
@@ -391,6 +392,19 @@ struct NaiveUsers {
     case .reseal: break
     }
     return .done
+  }
+
+  private func hasLeft(_ user: User) -> Bool { user.state == .closed && user.roles.isEmpty }
+
+  private func checkFree(_ name: ShortHash, for id: UserID) throws {
+    let others = users.filter { $0.name == name && $0.id != id }
+    try check(others.count < 20 && others.allSatisfy(hasLeft))
+  }
+
+  private mutating func take(_ identity: ShortHash) throws {
+    guard let link = links.firstIndex(where: { $0.identity == identity }) else { return }
+    try check(hasLeft(users[try at(links[link].owner.user)]))
+    links.remove(at: link)
   }
 
   private mutating func changeOwnLink(_ id: UserID, _ key: KeyID, _ actor: Int?, _ stamp: Int64)
@@ -419,7 +433,7 @@ struct NaiveUsers {
   }
 
   private mutating func add(_ add: AddUser, _ stamp: Int64) throws -> Reply {
-    try check(!users.contains { $0.name == add.name })
+    try checkFree(add.name, for: .nobody)
     var account = AccountID.operator
     switch add.owner {
     case .none: try check(!add.roles.isEmpty)
@@ -521,7 +535,7 @@ struct NaiveUsers {
       take(secrets, &users[at])
       return
     case .name(let name, _, _):
-      try check(!users.contains { $0.name == name && $0.id != old.id })
+      try checkFree(name, for: old.id)
       users[at].name = name
       hold(at, 72, stamp)
     }

@@ -114,7 +114,7 @@ final class AdminContext: Sendable {
   func requireUnusedName(_ name: LoginName, _ authenticator: OperatorAuthenticator)
     throws(AdminRequestError)
   {
-    guard authenticator.vault.user(named: name, in: catalog.directory) == nil else {
+    guard authenticator.vault.holder(of: name, in: catalog) == nil else {
       throw .failure(Rejection.userExists.adminFailure)
     }
   }

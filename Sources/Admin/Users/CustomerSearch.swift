@@ -59,7 +59,10 @@ struct CustomerSearch {
     }
     guard !word.isEmpty else { return [] }
     if let name = LoginName(word) {
-      add(authenticator?.vault.user(named: name, in: directory)?.account, "email")
+      let namesakes = authenticator?.vault.users(named: name, in: directory) ?? []
+      let current = User.current(among: namesakes)
+      add(current?.account, "email")
+      for former in namesakes.sorted(by: { $0.id > $1.id }) { add(former.account, "formerEmail") }
       for account in model.accounts(matching: .formerLogin, name.text)
       where directory.user(owning: account)?.state != .erased { add(account, "formerEmail") }
     }

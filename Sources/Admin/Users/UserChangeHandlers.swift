@@ -52,7 +52,7 @@ struct UserChangeHandlers: AdminHandlers {
       name, owner, .invited, roles, level: UInt8(level ?? 0), authenticator.vault)
     if (try? context.require(anyOf: [.viewCustomers])) != nil {
       try context.requireUnusedName(name, authenticator)
-    } else if let holder = authenticator.vault.user(named: name, in: context.catalog.directory) {
+    } else if let holder = authenticator.vault.holder(of: name, in: context.catalog) {
       // A holder of the admin token must not learn who is a customer. Leave the rejection to the engine, which checks
       // the permission before the name.
       add.name = holder.name

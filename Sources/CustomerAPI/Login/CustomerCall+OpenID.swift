@@ -168,7 +168,7 @@ extension CustomerCall {
       identity.isEmailVerified && $0.isMailAddress ? $0 : nil
     }
     // Only the verified owner of an address learns whether it has an account.
-    if let name, vault.user(named: name, in: model.catalog.directory) != nil {
+    if let name, vault.holder(of: name, in: model.catalog) != nil {
       throw UserError.openID(.emailTaken)
     }
     try model.catalog.checkSignUp()

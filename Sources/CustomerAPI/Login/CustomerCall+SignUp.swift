@@ -103,7 +103,7 @@ extension CustomerCall {
     }
     guard password == nil else { throw .input(.passwordUnwanted) }
     return mail(to: name, .signUps, of: composer.quota) { [vault, time, language] model in
-      vault.user(named: name, in: model.catalog.directory) == nil
+      vault.holder(of: name, in: model.catalog) == nil
         ? composer.signUp(name, in: language, at: model.stamp)
         : composer.known(name, in: language, at: time)
     }
@@ -145,9 +145,12 @@ extension CustomerCall {
   }
 
   /// Returns whether an account has given up `name` since `start`. A used sign-up must not work again once its account
-  /// has moved to another address or was erased.
+  /// has moved to another address, or was closed or erased.
   func wasReleased(_ name: LoginName, since start: Int64, _ model: ReadModel) throws -> Bool {
     try vault.hashes(of: name).contains { try model.attempts($0.released)?.last ?? .min >= start }
+      || vault.users(named: name, in: model.catalog.directory).contains {
+        $0.isFormerCustomer && $0.createdAt >= start
+      }
   }
 
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
@@ -159,7 +162,7 @@ extension CustomerCall {
     let job = PasswordJob.fresh(password, slot)
     return steps.hash(job) { [vault, language] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
-      guard vault.user(named: name, in: catalog.directory) == nil else { return then(nil) }
+      guard vault.holder(of: name, in: catalog) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
       let (add, _) = AddUser.generate(
         name, .newAccount, state, [], level: level, password: verifier, language: language, vault)
@@ -212,10 +215,9 @@ extension CustomerCall {
         let command = proven(.users(.note(note)), proof, secrets)
         return steps.submit(command, as: caller.session.id) { [self] _, _ in
           book(name) { [self] model in
-            let directory = model.catalog.directory
             // A credentials change in the meantime cancels this request.
-            guard let user = directory.user(user.id), user.version == proof.version,
-              vault.user(named: name, in: directory) == nil
+            guard let user = model.catalog.directory.user(user.id), user.version == proof.version,
+              vault.holder(of: name, in: model.catalog) == nil
             else { return .respond(Self.accepted) }
             return Self.accept(composer.address(name, user, in: language, at: time))
           }

@@ -71,8 +71,7 @@ extension UserState {
     switch command {
     // Attempts counted by login name identify a user; those counted by known device do not.
     case .bookAttempt(let book):
-      (table.find(book.subject) ?? table.find(book.subject.ofOperator)).map { table[$0].id }
-        ?? .nobody
+      (table.user(named: book.subject) ?? table.user(named: book.subject.ofOperator))?.id ?? .nobody
     case .addUser, .addService: table.nextUser
     case .setCredentials(let set): set.user
     case .openSession(let open): open.user

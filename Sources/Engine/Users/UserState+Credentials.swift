@@ -45,7 +45,9 @@ extension UserState {
       guard name != .none, profile.count <= UserSecrets.profileMax else {
         throw .invalidDefinition
       }
-      guard table.find(name).map({ $0 == index }) ?? true else { throw .userExists }
+      guard table.isAvailable(name, to: user.id, at: shared.settings.behaviour) else {
+        throw .userExists
+      }
       user.name = name
       hold(&user, for: 72, stamp)
     case .addPasskey(let secrets, let passkey):

@@ -1,7 +1,8 @@
 // UserState+Identities: sign-up and login through an OpenID Connect provider, and linking and unlinking identities.
 //
 // Invariants: only customers have identities, and only the customer's own session links one to an existing account.
-// A customer without a password keeps the identity until erasure. Each `IdentityProof` opens at most one session.
+// A customer without a password keeps the identity until the account is closed. Each `IdentityProof` opens at most
+// one session.
 // Not here: the rows (IdentityTable), verifying the provider's tokens (Gateway/OpenID).
 
 import Schema
@@ -25,7 +26,7 @@ extension UserState {
     case .link(let user, let new):
       try checkCustomer(user, isSender: actor)
       guard identities[user] == nil else { throw .userStateRefused }
-      try check(new, stamp)
+      try check(new, stamp, shared)
       link(new, to: user, usedAt: new.proof.startedAt, stamp, &shared)
     case .unlink(let user):
       try checkCustomer(user, isSender: actor)
@@ -57,7 +58,7 @@ extension UserState {
     guard policy.signUp == .open || policy.signUp == .approval && add.state == .pending else {
       throw .permissionMissing
     }
-    try check(new, stamp)
+    try check(new, stamp, shared)
     let user = table.nextUser
     let reply = try addUser(add, actor, stamp, &shared, &events)
     // The login that follows consumes the proof.
@@ -86,19 +87,28 @@ extension UserState {
     }
   }
 
-  private func check(_ new: NewIdentity, _ stamp: Int64) throws(Rejection) {
+  private func check(_ new: NewIdentity, _ stamp: Int64, _ shared: borrowing SharedState)
+    throws(Rejection)
+  {
     guard new.proof.identity != .none, new.sealed.count <= IdentityDetails.sealedMax else {
       throw .invalidDefinition
     }
     guard new.proof.startedAt <= stamp + Self.clockSkewMax else { throw .proofOutdated }
     try secret.checkCurrent(new.secret)
-    guard identities.owner(of: new.proof.identity) == nil else { throw .userExists }
+    guard let owner = identities.owner(of: new.proof.identity).flatMap({ table.index(of: $0) })
+    else { return }
+    guard table[owner].isFormerCustomer, shared.isAt(Behaviour.releasedNames) else {
+      throw .userExists
+    }
   }
 
   private mutating func link(
     _ new: NewIdentity, to user: UserID, usedAt: Int64, _ stamp: Int64,
     _ shared: inout SharedState
   ) {
+    if let former = identities.owner(of: new.proof.identity) {
+      identities.remove(former, &shared.writer)
+    }
     identities.add(
       new.proof.identity, IdentityOwner(user: user, usedAt: usedAt),
       IdentityDetails(linkedAt: stamp, sealed: new.sealed), &shared.writer)

@@ -12,7 +12,8 @@ extension UserState {
     try shared.each(rows, RowKind.user) { shared, key, value, _ throws(WireError) in
       let user = try EngineRows.decodeUser(key: key, value: value)
       guard table.continues(with: user.id), user.level <= User.levelMax,
-        table.count < UserTable.countMax, table.find(user.name) == nil
+        table.count < UserTable.countMax,
+        user.isFormerCustomer || table.users(named: user.name).allSatisfy(\.isFormerCustomer)
       else { throw .invalid("person row") }
       let index = Int32(table.count)
       table.add(user)
@@ -80,7 +81,7 @@ extension UserState {
     for index in 0..<Int32(table.count) {
       let user = table[index]
       let name = "person \(user.id.value)"
-      if user.name != .none, table.find(user.name) != index {
+      if user.name != .none, !table.users(named: user.name).contains(user) {
         broken.append("\(name) is not found by name")
       }
       if identities[user.id] != nil, user.isOperator || user.state == .erased {

@@ -94,7 +94,9 @@ extension UserState {
     guard recover.name != .none, !recover.key.isEmpty else { throw .invalidDefinition }
     try shared.check(note: recover.note)
     try secret.checkCurrent(recover.secret)
-    guard table.find(recover.name).map({ $0 == index }) ?? true else { throw .userExists }
+    guard table.isAvailable(recover.name, to: old.id, at: shared.settings.behaviour) else {
+      throw .userExists
+    }
 
     var user = old
     let secrets = UserSecrets(key: recover.key)

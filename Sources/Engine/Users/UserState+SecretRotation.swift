@@ -40,7 +40,9 @@ extension UserState {
     }
     for new in reseal.logins {
       guard let index = table.index(of: new.user), hasSameCredentials(index, as: new.version),
-        table[index].state != .erased, table.find(new.name).map({ $0 == index }) ?? true
+        table[index].state != .erased,
+        table[index].isFormerCustomer && shared.isAt(Behaviour.releasedNames)
+          || table.isAvailable(new.name, to: new.user, at: shared.settings.behaviour)
       else { continue }
       put(new.secrets, of: index, &shared)
       var user = table[index]

@@ -19,7 +19,9 @@ extension UserState {
       add.state == .invited || add.state == .pending || add.state == .active
     else { throw .invalidDefinition }
     try secret.checkCurrent(add.secret)
-    guard table.find(add.name) == nil else { throw .userExists }
+    guard table.isAvailable(add.name, to: .nobody, at: shared.settings.behaviour) else {
+      throw .userExists
+    }
     guard table.count < UserTable.countMax else { throw shared.reached(.users) }
     var user = User(
       id: table.nextUser, name: add.name, state: add.state, roles: add.roles, level: add.level,

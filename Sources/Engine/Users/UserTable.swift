@@ -1,7 +1,8 @@
 // UserTable: users and open sessions in the engine's memory.
 //
-// Invariants: the ordinals of users count from 1 without gaps. Each login name and each account belongs to
-// at most one user. Only users who can log in have sessions, at most `sessionsPerUser` each.
+// Invariants: the ordinals of users count from 1 without gaps. Each account belongs to at most one user, and so
+// does each login name, apart from former customers. Only users who can log in have sessions, at most
+// `sessionsPerUser` each.
 // Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
 // (UserState+Authorisation).
 
@@ -70,11 +71,18 @@ struct UserTable: ~Copyable {
 
   subscript(index: Int32) -> User { entries[Int(index)].user }
 
-  func find(_ name: ShortHash) -> Int32? {
-    guard name != .none else { return nil }
-    var probe = named.probe(name.word)
-    while let at = named.next(&probe) { if self[at].name == name { return at } }
-    return nil
+  func users(named name: ShortHash) -> [User] {
+    guard name != .none else { return [] }
+    var (probe, found) = (named.probe(name.word), [User]())
+    while let at = named.next(&probe) { if self[at].name == name { found.append(self[at]) } }
+    return found
+  }
+
+  func user(named name: ShortHash) -> User? { User.current(among: users(named: name)) }
+
+  /// Returns whether `user` may take this login name.
+  func isAvailable(_ name: ShortHash, to user: UserID, at behaviour: UInt32) -> Bool {
+    User.holder(among: users(named: name).filter { $0.id != user }, at: behaviour) == nil
   }
 
   /// Adds a user, whose id must be `nextUser`.
@@ -86,15 +94,15 @@ struct UserTable: ~Copyable {
     profileHashes.append(0)
     if user.name != .none { named.insert(user.name.word, index) }
     if user.isOperator { operators.append(index) }
-    if user.isErasurePending { closed.append(index) }
+    if user.isFormerCustomer { closed.append(index) }
   }
 
   mutating func change(_ index: Int32, _ user: User) {
     let old = self[index]
     entries[Int(index)].user = user
-    if old.isErasurePending != user.isErasurePending {
+    if old.isFormerCustomer != user.isFormerCustomer {
       let place = closed.partition(index)
-      if user.isErasurePending {
+      if user.isFormerCustomer {
         closed.insert(index, at: place)
       } else {
         closed.remove(at: place)
@@ -173,12 +181,6 @@ struct UserTable: ~Copyable {
     }
     return found
   }
-}
-
-extension User {
-  /// Whether the user is subject to automatic erasure. Operators are erased manually, because
-  /// approvals must stay attributable for as long as the audit log is kept.
-  fileprivate var isErasurePending: Bool { state == .closed && !isOperator }
 }
 
 extension [Int32] {

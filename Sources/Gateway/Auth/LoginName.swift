@@ -56,12 +56,19 @@ extension Vault {
     ShortHash(names.make(Array("mail \(name.text)".utf8)))
   }
 
-  /// Returns the user with this name, even if it was hashed under another cluster secret.
+  /// Returns the users with this name, even if it was hashed under another cluster secret.
+  package func users(named name: LoginName, in directory: Directory) -> [User] {
+    hashes(of: name).flatMap(directory.users(named:))
+  }
+
+  /// Returns the user whom this name denotes.
   public func user(named name: LoginName, in directory: Directory) -> User? {
-    for hash in hashes(of: name) {
-      if let user = directory.user(named: hash) { return user }
-    }
-    return nil
+    User.current(among: users(named: name, in: directory))
+  }
+
+  /// Returns the user who keeps another from taking this name.
+  package func holder(of name: LoginName, in catalog: Catalog) -> User? {
+    User.holder(among: users(named: name, in: catalog.directory), at: catalog.behaviour)
   }
 
   /// Returns the name's hash under each cluster secret that this node has.

@@ -65,8 +65,11 @@ public struct ResealPass: Sendable {
     let hash = vault.hash(of: name)
     guard new != old || hash != user.name else { return }
     // Another user may have registered the same name during the rotation.
-    let owner = model.catalog.directory.user(named: hash)
-    guard owner == nil || owner?.id == user.id else { return lostUsers.append(user.id) }
+    let others = model.catalog.directory.users(named: hash).filter { $0.id != user.id }
+    guard
+      user.isFormerCustomer && model.catalog.behaviour >= Behaviour.releasedNames
+        || User.holder(among: others, at: model.catalog.behaviour) == nil
+    else { return lostUsers.append(user.id) }
     moved.logins.append(
       Reseal.Login(user: user.id, version: user.version, name: hash, secrets: new))
   }

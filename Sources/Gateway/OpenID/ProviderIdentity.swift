@@ -56,11 +56,14 @@ extension Vault {
   func hash(of identity: ProviderIdentity) -> ShortHash { ShortHash(names.make(identity.name)) }
 
   /// Returns the stored hash and the owner of a linked identity, even if it was hashed under another cluster secret.
+  /// A former customer's identity counts as free.
   package func link(
     of identity: ProviderIdentity, in model: ReadModel
   ) throws -> (hash: ShortHash, owner: IdentityOwner)? {
     for hash in names.all(identity.name).map({ ShortHash($0) }) {
-      if let owner = try model.identityOwner(hash) { return (hash, owner) }
+      guard let owner = try model.identityOwner(hash) else { continue }
+      let isFormer = model.catalog.directory.user(owner.user)?.isFormerCustomer == true
+      if !isFormer || model.catalog.behaviour < Behaviour.releasedNames { return (hash, owner) }
     }
     return nil
   }

@@ -80,9 +80,9 @@ public final class Directory: Sendable {
   /// Returns the user with the lowest id above `id`.
   package func nextUser(after id: UserID) -> User? { users(after: id, limit: 1).first }
 
-  /// Returns the user whose login name has this keyed hash.
-  public func user(named name: ShortHash) -> User? {
-    list.withLock { $0.user(named: name) }
+  /// Returns the users whose login name has this keyed hash. All but one are former customers.
+  public func users(named name: ShortHash) -> [User] {
+    list.withLock { $0.users(named: name) }
   }
 
   /// Returns the account's owner; `nil` for operator-managed accounts and sub-accounts.

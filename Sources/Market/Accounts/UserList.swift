@@ -1,7 +1,6 @@
 // UserList: the in-memory table of users and open sessions.
 //
-// Invariants: the ordinals of user ids count from 1 without gaps; each login name and each account maps to at most
-// one user.
+// Invariants: the ordinals of user ids count from 1 without gaps; each account maps to at most one user.
 // Not here: locking (Directory), encrypted and hashed secrets (ReadModel+Users), session expiry
 // (Engine).
 
@@ -63,12 +62,12 @@ struct UserList: ~Copyable {
   /// Operators and services, in id order.
   var operators: [User] { staff.map { entries[Int($0)].user } }
 
-  func user(named name: ShortHash) -> User? {
-    var probe = byName.probe(name.word)
+  func users(named name: ShortHash) -> [User] {
+    var (probe, found) = (byName.probe(name.word), [User]())
     while let at = byName.next(&probe) {
-      if entries[Int(at)].user.name == name { return entries[Int(at)].user }
+      if entries[Int(at)].user.name == name { found.append(entries[Int(at)].user) }
     }
-    return nil
+    return found
   }
 
   func user(owning account: AccountID) -> User? {

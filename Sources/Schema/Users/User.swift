@@ -140,6 +140,24 @@ public struct User: Hashable, Sendable {
   /// Whether the user is an operator or service rather than a customer.
   public var isOperator: Bool { !roles.isEmpty }
 
+  /// Whether the user is a closed customer who is not erased yet. A closed operator stays attributable by name for as
+  /// long as the audit log is kept, so it neither releases that name nor is erased automatically.
+  package var isFormerCustomer: Bool { state == .closed && !isOperator }
+
+  /// The maximum number of users with one login name.
+  package static let namesakesMax = 20
+
+  /// Returns the user whom a login name denotes, of all who have it: a former customer only if there is no other.
+  package static func current(among namesakes: [User]) -> User? {
+    namesakes.first { !$0.isFormerCustomer } ?? namesakes.max { $0.id < $1.id }
+  }
+
+  /// Returns the user who keeps another from taking a login name, of all who have it.
+  package static func holder(among namesakes: [User], at behaviour: UInt32) -> User? {
+    let isReleased = behaviour >= Behaviour.releasedNames && namesakes.count < namesakesMax
+    return current(among: namesakes).flatMap { $0.isFormerCustomer && isReleased ? nil : $0 }
+  }
+
   /// Returns whether authentication at `time` requires a code or a passkey in addition to the password.
   public func needsCode(at time: Int64) -> Bool {
     hasFactor && (factorEnds == 0 || time < factorEnds)

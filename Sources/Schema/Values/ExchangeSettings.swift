@@ -251,6 +251,9 @@ public enum Behaviour {
   /// A correct password or code does not count as a failed attempt if its command is rejected.
   @inlinable public static var returnedAttempts: UInt32 { 24 }
 
+  /// A closed customer's login name and linked identity can be used for another account.
+  @inlinable public static var releasedNames: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -149,6 +149,17 @@ private enum EchoProvider {
     #expect(try customers.user("ada@example.com").state == .pending)
   }
 
+  @Test func `a closed customer signs up again with the same identity`() throws {
+    let ada = try verified("ada")
+    #expect(post("openid/signup", by: ada) == nil)
+    let first = try customers.user("ada@example.com")
+    #expect(customers.send("DELETE", "me", by: ada).status == 200)
+    #expect(post("openid/login", by: try verified("ada", by: ada)) == "signup")
+    #expect(post("openid/signup", by: ada) == nil)
+    let account = customers.send("GET", "me", by: ada).json["account"]
+    #expect(account == .number("\(first.account.value + 1)"))
+  }
+
   @Test func `a matching address gives no access, and an unverified one reveals nothing`() throws {
     let ada = try customers.customer("ada@example.com")
     #expect(post("openid/login", by: try verified("ada")) == "exists")

@@ -43,6 +43,31 @@ struct SignUpTests {
     #expect(confirm("recover", token).code == "link")
   }
 
+  private func close(_ name: String) throws -> UserID {
+    let id = try customers.user(name).id
+    try customers.venue.administer(.users(.setUser(SetUser(user: id, change: .state(.closed)))))
+    customers.advance(3_600)
+    return id
+  }
+
+  @Test func `a closed customer signs up again with a new link, up to a limit`() throws {
+    try customers.open(.open)
+    _ = try customers.invite("ada@example.com")
+    var closed = [try close("ada@example.com")]
+    while closed.count < 20 {
+      #expect(call("signup", "ada@example.com").status == 202)
+      let token = try customers.mailed("ada@example.com", "signup")
+      #expect(confirm("signup", token).status == 200)
+      #expect(customers.login("ada@example.com", by: TestBrowser()).status == 200)
+      closed.append(try close("ada@example.com"))
+      #expect(confirm("signup", token).code == "link")
+    }
+    #expect(Set(closed).count == 20)
+    #expect(closed.allSatisfy { customers.directory.user($0)?.state == .closed })
+    #expect(call("signup", "ada@example.com").status == 202)
+    #expect(customers.venue.mails.last?.text.contains("#signup=") == false)
+  }
+
   @Test func `a sign-up waits if operator approval is required`() throws {
     try customers.open(.approval)
     _ = call("signup", "ada@example.com")
