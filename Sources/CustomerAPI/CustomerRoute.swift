@@ -101,6 +101,7 @@ struct CustomerRoute: RouteRow {
     authenticated("POST", "password", isAttempt: true) { call, caller, _ in
       try call.setPassword(caller)
     },
+    authenticated("POST", "password/link") { call, caller, _ in try call.mailPasswordLink(caller) },
     authenticated("POST", "factor", isAttempt: true) { call, caller, _ in
       try call.beginFactor(caller)
     },

@@ -184,7 +184,7 @@ class Scripted:
         """Returns the query of the redirect. `changes` replace claims, and `None` removes one."""
         sent, now, code = fields(url.partition("?")[2]), int(time.time()), secrets.token_urlsafe()
         assert (sent["response_type"], sent["code_challenge_method"], sent["policy"]) == ("code", "S256", "a")
-        claims = {"iss": self.issuer, "aud": CLIENT, "sub": subject, "iat": now, "exp": now + 300,
+        claims = {"iss": self.issuer, "aud": CLIENT, "sub": subject, "iat": now, "exp": now + 300, "auth_time": now,
                   "nonce": sent["nonce"], "email": f"{subject}@example.com", "email_verified": True, **changes}
         token = (sign or self.keys[0].token)({name: value for name, value in claims.items() if value is not None})
         self.grants[code] = (sent, token, info or {})

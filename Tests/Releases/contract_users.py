@@ -234,7 +234,9 @@ def openid(r):
         return browser
 
     r.page(verify(Browser(r.cluster), "ida"), "POST", "openid/signup")
-    r.page(verify(Browser(r.cluster), "ida"), "POST", "openid/login")
+    ida = verify(Browser(r.cluster), "ida")
+    r.page(ida, "POST", "openid/login")
+    r.page(ida, "POST", "password/link")
     joe = verify(r.customer("joe@example.com"), "joe", "openid/link/start")
     r.page(joe, "POST", "openid/link", {"password": PASSWORD})
     r.page(joe, "GET", "me")

@@ -91,7 +91,12 @@ extension CustomerCall {
     }
     guard let link = Link(token, vault, at: time) else { throw .link }
     if link.purpose == .signUp { return try openAccount(link, password) }
-    guard [.invitation, .password, .laterPassword].contains(link.purpose) else { throw .link }
+    guard [.invitation, .password, .laterPassword, .firstPassword].contains(link.purpose) else {
+      throw .link
+    }
+    let caller = api.cookies.token(headers).flatMap(authenticate)
+    let session =
+      link.purpose == .firstPassword && caller?.user.id == link.user ? caller?.session : nil
     guard link.start <= time else { return link.reject(.input(.earlyLink(link.start)), steps) }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
@@ -117,7 +122,7 @@ extension CustomerCall {
             change: .password(secrets.with(verifier, of: user, at: time)), vault)
           let command = proven(.users(.setCredentials(change)), proof, secrets)
           let refused: @Sendable (Rejection) -> Action? = { link.reject(.init($0), steps) }
-          return steps.commit(command, as: .edge, refused: refused) { _ in
+          return steps.commit(command, as: session?.id ?? .edge, refused: refused) { _ in
             guard proof.factor == .password else { return .respond(Self.done) }
             return enter(user.id, entry(name, "", nil), link.subject)
           }

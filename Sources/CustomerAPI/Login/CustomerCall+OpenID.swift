@@ -15,8 +15,30 @@ import Schema
 import Support
 
 extension CustomerCall {
-  /// The age up to which a login through the provider replaces the password, in microseconds.
-  static let freshLoginAge: Int64 = 300_000_000
+  /// The age up to which an authentication by the provider replaces the password, in microseconds.
+  private static let freshLoginAge: Int64 = 300_000_000
+
+  /// Rejects a customer without a password, unless the provider has recently checked their credentials.
+  func requireFreshLogin(_ caller: AuthenticatedUser) throws(UserError) {
+    if caller.needsPasswordLink { throw .openID(.unconfirmedLogin) }
+    let ages = time - Self.freshLoginAge...time + Self.freshLoginAge
+    guard ages.contains(caller.token.authenticatedAt) else { throw .openID(.staleLogin) }
+  }
+
+  /// `{}`: emails a link for choosing the first password, and responds with 202. Unlike a reset, it keeps the
+  /// linked identity.
+  func mailPasswordLink(_ caller: AuthenticatedUser) throws(UserError) -> Action {
+    try CustomerFields.read(request.body) { _ throws(UserError) in }
+    guard let composer = api.composer else { throw .unavailable(.mail) }
+    guard !caller.user.hasPassword else { throw .outdated }
+    return limit("castle first password \(caller.user.id.value)") { [self] in
+      readState(caller) { model, user in
+        var mail = composer.password(try profile(of: user, model), user, .firstPassword, at: time)
+        mail.exceedsQuota = !composer.quota.take(.links, at: time)
+        return Self.accept(mail)
+      }
+    }
+  }
 
   private func requireProvider() throws(UserError) -> OpenIDClient {
     guard let provider = api.openID else { throw .unavailable(.provider) }
@@ -47,13 +69,13 @@ extension CustomerCall {
     return attempt
   }
 
-  /// Returns the verified identity of the attempt that `session` started. Pass `.edge` for a login.
-  private func verified(for session: KeyID) throws(UserError) -> (ProviderIdentity, Int64) {
+  /// Returns the verified attempt that `session` started, and its identity. Pass `.edge` for a login.
+  private func verified(for session: KeyID) throws(UserError) -> (ProviderIdentity, OpenIDAttempt) {
     let attempt = try currentAttempt()
     guard let identity = attempt.identity, attempt.session == session else {
       throw .openID(.expired)
     }
-    return (identity, attempt.startedAt)
+    return (identity, attempt)
   }
 
   // MARK: Visiting the provider
@@ -83,13 +105,11 @@ extension CustomerCall {
     let (provider, attempt) = (try requireProvider(), try currentAttempt())
     guard attempt.identity == nil, attempt.matches(state: state) else { throw .openID(.expired) }
     return callProvider { [time] () throws(UserError) in
-      let identity = try provider.redeem(code, for: attempt, at: time)
-      var verified = attempt
-      verified.identity = identity
+      let verified = try provider.redeem(code, for: attempt, at: time)
       let response = Response.json {
         $0.object {
           $0.field("next", attempt.session == .edge ? "login" : "link")
-          $0.field("email", identity.email)
+          $0.field("email", verified.identity?.email ?? "")
         }
       }
       return (verified, response)
@@ -103,14 +123,15 @@ extension CustomerCall {
     let code = try CustomerFields.read(request.body) { fields throws(UserError) in
       try fields.code()
     }
-    let (identity, startedAt) = try verified(for: .edge)
-    return logIn(identity, startedAt, code)
+    let (identity, attempt) = try verified(for: .edge)
+    return logIn(identity, attempt, code)
   }
 
-  private func logIn(_ identity: ProviderIdentity, _ startedAt: Int64, _ code: LoginCode?) -> Action
+  private func logIn(_ identity: ProviderIdentity, _ attempt: OpenIDAttempt, _ code: LoginCode?)
+    -> Action
   {
     steps.readState { [self] model in
-      let directory = model.catalog.directory
+      let (directory, startedAt) = (model.catalog.directory, attempt.startedAt)
       guard let (hash, owner) = try vault.link(of: identity, in: model) else {
         _ = try newLoginName(identity, startedAt, model)
         throw UserError.openID(.noAccount)
@@ -128,6 +149,7 @@ extension CustomerCall {
         throw passkeys.missingFactor
       }
       entry.identity = IdentityProof(identity: hash, startedAt: startedAt)
+      entry.authenticatedAt = attempt.authenticatedAt
       return api.flow.login(entry, as: user, secrets, passkeys, in: directory, at: time) {
         withoutAttempt(loginResponse($0))
       }
@@ -143,16 +165,16 @@ extension CustomerCall {
   /// `{}`: opens an account for the identity's verified email address, and logs in if it can.
   func signUpWithOpenID() throws(UserError) -> Action {
     try CustomerFields.read(request.body) { _ throws(UserError) in }
-    let (identity, startedAt) = try verified(for: .edge)
-    let enter: @Sendable () -> Action = { [self] in logIn(identity, startedAt, nil) }
+    let (identity, attempt) = try verified(for: .edge)
+    let enter: @Sendable () -> Action = { [self] in logIn(identity, attempt, nil) }
     return steps.readState { [self] model in
       // A retry finds the account that the first request opened.
       guard try vault.link(of: identity, in: model) == nil else { return enter() }
-      let name = try newLoginName(identity, startedAt, model)
+      let name = try newLoginName(identity, attempt.startedAt, model)
       let state: User.State = model.catalog.directory.policy.signUp == .open ? .active : .pending
       let (add, seal) = AddUser.generate(
         name, .newAccount, state, [], level: 1, language: language, vault)
-      let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
+      let new = NewIdentity(identity, startedAt: attempt.startedAt, seal, vault)
       return steps.commit(
         .users(.identity(.signUp(add, new))), as: .edge,
         refused: { $0 == .userExists ? enter() : nil }, then: { _ in Self.optionalLogin(enter()) }
@@ -182,7 +204,7 @@ extension CustomerCall {
   /// `{password, code?}` -> `{}`: links the identity that this session has just verified.
   func linkIdentity(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    let (identity, startedAt) = try verified(for: caller.session.id)
+    let (identity, attempt) = try verified(for: caller.session.id)
     return readState(caller) { [self] model, user in
       if let owner = try vault.link(of: identity, in: model)?.owner {
         // A retry finds the link that the first request made.
@@ -195,7 +217,7 @@ extension CustomerCall {
       return try prove(sent, caller, needsPassword: true) {
         [self] proof, user, secrets throws(UserError) in
         guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
-        let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
+        let new = NewIdentity(identity, startedAt: attempt.startedAt, seal, vault)
         return write(
           proven(.users(.identity(.link(user.id, new))), proof, secrets), caller,
           errors: [
@@ -223,4 +245,10 @@ extension CustomerCall {
       }
     }
   }
+}
+
+extension AuthenticatedUser {
+  /// Whether only an emailed link can authorise the first password, because the provider reported no recent check
+  /// of the customer's credentials.
+  var needsPasswordLink: Bool { !user.hasPassword && token.authenticatedAt == 0 }
 }

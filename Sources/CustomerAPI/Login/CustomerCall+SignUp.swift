@@ -43,13 +43,13 @@ extension CustomerCall {
     }
   }
 
-  private static func accept(_ mail: Mail?) -> Action {
+  static func accept(_ mail: Mail?) -> Action {
     guard let mail else { return .respond(accepted) }
     return .mail(mail, isAwaited: false) { _ in .respond(accepted) }
   }
 
   /// Continues three times an hour for each `subject` across all nodes, and otherwise responds with 429.
-  private func limit(_ subject: String, then: @escaping @Sendable () -> Action) -> Action {
+  func limit(_ subject: String, then: @escaping @Sendable () -> Action) -> Action {
     steps.submit(.users(.bookMail(ShortHash(SHA256.of(subject.utf8)))), as: .edge) { reply, stamp in
       guard case .wait(let until) = reply else { return UserSteps.fail(.unclear) }
       return until > stamp ? UserSteps.fail(.wait((until - stamp) / 1_000_000 + 1)) : then()

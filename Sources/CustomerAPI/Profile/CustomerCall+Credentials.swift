@@ -29,7 +29,7 @@ struct ProofFields: Sendable {
 extension CustomerCall {
   /// Records an attempt, verifies the credentials, and continues with a single-use proof.
   ///
-  /// For a customer without a password, a recent login through the provider replaces it.
+  /// For a customer without a password, a recent authentication by the provider replaces it.
   ///
   /// - Parameters:
   ///   - needsPassword: require the password even if the user has a second factor.
@@ -41,11 +41,7 @@ extension CustomerCall {
   ) throws(UserError) -> Action {
     // A missing field does not count as an attempt.
     let needsCode = caller.user.needsCode(at: time)
-    if needsPassword || !needsCode, !caller.user.hasPassword,
-      time - caller.session.openedAt > Self.freshLoginAge
-    {
-      throw .openID(.staleLogin)
-    }
+    if needsPassword || !needsCode, !caller.user.hasPassword { try requireFreshLogin(caller) }
     let request = passkeyRequest(in: caller.session.id, needsVerification: needsVerification)
     if needsCode, sent.code == nil, !request.isSigned {
       return api.flow.requireFactor(of: caller.user.id, request, steps)

@@ -19,7 +19,7 @@ extension CustomerCall {
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
   /// phishingWord, quote, language, state, level, heldUntil, factor, authenticator, passkeys, codesLeft,
-  /// factorRequired, depositLevel, tradeLevel, verification, hasPassword, openID, csrf, ends}`.
+  /// factorRequired, depositLevel, tradeLevel, verification, hasPassword, needsPasswordLink, openID, csrf, ends}`.
   func showMe(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [self] model, user in
       let profile = try profile(of: user, model)
@@ -50,6 +50,7 @@ extension CustomerCall {
           $0.field("factorRequired", directory.policy.requiresFactor)
           $0.field("codesLeft", user.codesLeft.nonzeroBitCount)
           $0.field("hasPassword", user.hasPassword)
+          $0.field("needsPasswordLink", caller.needsPasswordLink)
           $0.field(openID: link, isPersonal: true)
           $0.field("csrf", caller.token.csrf)
           $0.field("ends", caller.session.openedAt + (caller.session.scope.life?.most ?? 0))

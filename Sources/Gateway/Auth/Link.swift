@@ -28,12 +28,14 @@ public struct Link: Hashable, Sendable {
     case laterPassword = 6
     /// Identify the customer to the operator's verification page. It authorises nothing.
     case verification = 7
+    /// Choose a password beside the linked identity, in a session of the customer. Without one, it is a reset.
+    case firstPassword = 8
 
     /// The link's lifetime in microseconds. That of an operator's link must be below `IssuedLink.lifeMax`.
     public var life: Int64 {
       switch self {
       case .invitation: 72 * 3_600_000_000
-      case .password, .address, .verification: 1_800_000_000
+      case .password, .firstPassword, .address, .verification: 1_800_000_000
       case .freeze: 168 * 3_600_000_000
       case .signUp: 24 * 3_600_000_000
       case .laterPassword: wait + 24 * 3_600_000_000
@@ -47,7 +49,7 @@ public struct Link: Hashable, Sendable {
     public var word: String {
       switch self {
       case .invitation: "invitation"
-      case .password, .laterPassword: "password"
+      case .password, .laterPassword, .firstPassword: "password"
       case .freeze: "freeze"
       case .signUp: "signup"
       case .address: "email"

@@ -8,7 +8,8 @@ import Support
 import Wire
 
 /// A session id and 24 random bytes, encoded as 43 characters. A service's allowed address ranges
-/// are appended to the secret, so the token's holder cannot change them.
+/// are appended to the secret, so the token's holder cannot change them. For the same reason, a login through the
+/// OpenID Connect provider has its time of authentication in place of the last 8 random bytes.
 public struct SessionToken: Hashable, Sendable {
   public static let secretBytes = 24
   /// The size of one encoded address range: a 16-byte address and a one-byte prefix length.
@@ -41,6 +42,14 @@ public struct SessionToken: Hashable, Sendable {
       bytes += withUnsafeBytes(of: range.first.bits.bigEndian) { Array($0) } + [range.length]
     }
   }
+
+  /// Generates the secret of a login through the provider.
+  package static func generateSecret(authenticatedAt time: Int64) -> [UInt8] {
+    Random.bytes(secretBytes - 8) + withUnsafeBytes(of: time.bigEndian) { Array($0) }
+  }
+
+  /// The time that was passed to `generateSecret(authenticatedAt:)`. In any other token, it is random.
+  package var authenticatedAt: Int64 { secret.suffix(8).reduce(0) { $0 << 8 | Int64($1) } }
 
   /// Returns whether the token may be used from `address`.
   public func admits(_ address: IPAddress?) -> Bool {

@@ -88,6 +88,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   // OpenID Connect
   case providerDown, providerToken, providerExpired, providerUnknown, providerUnverified
   case providerEmail, providerTaken, providerLinked, providerNotLinked, providerOnly, providerStale
+  case providerUnconfirmed
   case closed
 }
 

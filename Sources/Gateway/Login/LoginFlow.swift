@@ -34,6 +34,8 @@ public struct LoginFlow: Sendable {
     public var before: SessionToken?
     /// Replaces the password in a login through the OpenID Connect provider.
     public var identity: IdentityProof?
+    /// With `identity`: see `OpenIDAttempt.authenticatedAt`.
+    package var authenticatedAt: Int64 = 0
     /// The request, if a passkey may replace the code.
     public var passkey: PasskeyRequest?
 
@@ -215,7 +217,12 @@ public struct LoginFlow: Sendable {
     replaced: KeyID, _ steps: UserSteps, _ response: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state()) }
-    let secret = Random.bytes(SessionToken.secretBytes)
+    // A second factor shows that the customer is present, whatever the provider reports.
+    let authenticatedAt = proof.factor == .password ? entry.authenticatedAt : steps.time
+    let secret =
+      entry.identity == nil
+      ? SessionToken.generateSecret()
+      : SessionToken.generateSecret(authenticatedAt: authenticatedAt)
     let command = OpenSession(
       user: user.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
       device: seal.seal(entry.device), subject: subject, replaced: replaced)

@@ -51,9 +51,11 @@ public struct MailComposer: Sendable {
     return mail
   }
 
-  /// Returns the password reset email.
-  public func password(_ profile: Profile, _ user: User, at time: Int64) -> Mail {
-    request("mail.password", to: profile, Link(.password, for: user, at: time))
+  /// Returns the email with a link for choosing a password.
+  public func password(
+    _ profile: Profile, _ user: User, _ purpose: Link.Purpose = .password, at time: Int64
+  ) -> Mail {
+    request("mail.password", to: profile, Link(purpose, for: user, at: time))
   }
 
   /// Returns the email that confirms a new login address.

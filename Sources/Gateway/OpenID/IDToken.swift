@@ -69,6 +69,16 @@ struct IDToken {
     return identity
   }
 
+  /// Returns when the provider checked the user's credentials, in microseconds, or 0 unless it reports a time from
+  /// `earliest` on.
+  func authenticationTime(from earliest: Int64, at time: Int64) -> Int64 {
+    let (first, now) = (Double(earliest / 1_000_000), Double(time / 1_000_000))
+    guard let claimed = seconds("auth_time"), claimed >= first - Self.leeway,
+      claimed <= now + Self.leeway
+    else { return 0 }
+    return Int64(min(claimed, now)) * 1_000_000
+  }
+
   private func seconds(_ name: String) -> Double? {
     guard case .number(let digits) = claims[name] else { return nil }
     return Double(digits)

@@ -18,6 +18,8 @@ package struct OpenIDAttempt: Sendable {
   package let session: KeyID
   /// The verified identity, or `nil` until the browser has returned.
   package var identity: ProviderIdentity?
+  /// When the provider checked the user's credentials, or 0 if it did not report a recent check.
+  package var authenticatedAt: Int64 = 0
   /// The source of the state, the nonce and the PKCE verifier.
   private let seed: [UInt8]
 
@@ -38,6 +40,7 @@ package struct OpenIDAttempt: Sendable {
     self.session = KeyID(session)
     self.seed = seed
     identity = try? ProviderIdentity(decoding: &r)
+    authenticatedAt = (try? r.i64()) ?? 0
   }
 
   package func text(_ vault: Vault) -> String {
@@ -45,7 +48,10 @@ package struct OpenIDAttempt: Sendable {
     w.i64(startedAt)
     w.u64(session.value)
     w.raw(seed)
-    identity?.encode(into: &w)
+    if let identity {
+      identity.encode(into: &w)
+      w.i64(authenticatedAt)
+    }
     return Base64URL.encode(vault.openID.seal(w.bytes, isKept: false))
   }
 

@@ -48,6 +48,8 @@ public final class OpenIDClient: Sendable {
 
   /// How long the discovery document and the keys are cached, in microseconds.
   private static let cacheLife: Int64 = 3_600_000_000
+  /// The age in seconds from which the provider must ask for credentials again. Some providers ignore a value of 0.
+  private static let maxAge: Int64 = 60
   static let refreshInterval: Int64 = 5_000_000
   /// One for each of a node's provider threads, so that concurrent logins all succeed after a key rotation.
   private static let refreshesMax = 4
@@ -97,7 +99,7 @@ public final class OpenIDClient: Sendable {
       ("response_type", "code"), ("scope", "openid email"), ("client_id", registration.clientID),
       ("redirect_uri", registration.redirectURI), ("state", attempt.state),
       ("nonce", attempt.nonce), ("code_challenge", attempt.challenge),
-      ("code_challenge_method", "S256"),
+      ("code_challenge_method", "S256"), ("max_age", String(Self.maxAge)),
     ])
     // Google would otherwise log in its current user without showing a page. Other providers may reject this value.
     let prompt =
@@ -105,9 +107,9 @@ public final class OpenIDClient: Sendable {
     return url.description + (url.target.contains("?") ? "&" : "?") + query + prompt
   }
 
-  /// Exchanges an authorization code for the user's verified identity.
+  /// Exchanges an authorization code for the user's identity, and returns the verified attempt.
   package func redeem(_ code: String, for attempt: OpenIDAttempt, at time: Int64) throws(UserError)
-    -> ProviderIdentity
+    -> OpenIDAttempt
   {
     do throws(ProviderFailure) {
       let endpoints = try endpoints(at: time)
@@ -121,7 +123,11 @@ public final class OpenIDClient: Sendable {
       {
         addEmail(to: &identity, from: url, accessToken: access)
       }
-      return identity
+      var verified = attempt
+      verified.identity = identity
+      verified.authenticatedAt = token.authenticationTime(
+        from: attempt.startedAt - Self.maxAge * 1_000_000, at: time)
+      return verified
     } catch {
       throw reported(error)
     }

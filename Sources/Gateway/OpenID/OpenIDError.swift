@@ -20,7 +20,7 @@ public enum ProviderFailure: Error, Equatable, Sendable {
 /// The reason why a login, sign-up or link through the provider was rejected.
 public enum OpenIDError: Hashable, Sendable, CaseIterable {
   case unavailable, rejected, expired, noAccount, unverified, emailTaken, identityTaken, closed
-  case alreadyLinked, notLinked, onlyLogin, staleLogin
+  case alreadyLinked, notLinked, onlyLogin, staleLogin, unconfirmedLogin
 
   var details: UserError.Details {
     switch self {
@@ -72,6 +72,12 @@ public enum OpenIDError: Hashable, Sendable, CaseIterable {
         403, "fresh",
         "Log in through your provider again, then repeat this action within 5 minutes.",
         .init(.providerStale)
+      )
+    case .unconfirmedLogin:
+      (
+        403, "unconfirmed",
+        "Your provider does not confirm when you signed in. Set a password in Settings, then repeat this action.",
+        .init(.providerUnconfirmed)
       )
     }
   }

@@ -77,22 +77,24 @@ private enum EchoProvider {
       try registration(),
       send: { .success((status: 200, body: Array(EchoProvider.respond(to: $0).utf8))) },
       report: { _ in })
-    return try CustomerFixture(openID: client)
+    return try CustomerFixture(mails: true, openID: client)
   }
 
   /// Starts an attempt, and returns the provider's state and code.
   private func visit(
     _ subject: String, by browser: TestBrowser, start: String = "openid/start",
-    isVerified: Bool = true
+    isVerified: Bool = true, age: Int64? = 0
   ) -> (state: String, code: String) {
     customers.advance(1)
     let url = customers.send("POST", start, by: browser).json["url"]?.text ?? ""
     let now = customers.venue.time / 1_000_000
+    #expect(EchoProvider.field("max_age", in: url) == "60")
+    let authentication = age.map { #""auth_time":\#(now - $0),"# } ?? ""
     // Google sometimes omits the issuer's scheme.
     let claims = """
       {"iss":"accounts.google.com","aud":"c","azp":"c","sub":"\(subject)","iat":\(now),"exp":\(now + 3600),
       "nonce":"\(EchoProvider.field("nonce", in: url))","email":"\(subject)@example.com",
-      "email_verified":\(isVerified)}
+      \(authentication)"email_verified":\(isVerified)}
       """
     return (EchoProvider.field("state", in: url), EchoProvider.token(claims))
   }
@@ -104,9 +106,9 @@ private enum EchoProvider {
 
   private func verified(
     _ subject: String, by browser: TestBrowser = TestBrowser(), start: String = "openid/start",
-    isVerified: Bool = true
+    isVerified: Bool = true, age: Int64? = 0
   ) throws -> TestBrowser {
-    let (state, code) = visit(subject, by: browser, start: start, isVerified: isVerified)
+    let (state, code) = visit(subject, by: browser, start: start, isVerified: isVerified, age: age)
     let response = callback(state, code, by: browser)
     try #require(response.status == 200, "\(response.text)")
     return browser
@@ -247,6 +249,48 @@ private enum EchoProvider {
     #expect(fetches == 5 && later == working)
   }
 
+  @Test func `a login is fresh from the time at which the provider checked the credentials`() throws
+  {
+    let ada = try verified("ada", age: 50)
+    #expect(post("openid/signup", by: ada) == nil)
+    customers.advance(245)
+    #expect(post("keys", by: ada) == nil)
+    customers.advance(10)
+    #expect(post("keys", by: ada) == "fresh")
+  }
+
+  @Test(arguments: [nil, 2_700, -2_700, .min / 2] as [Int64?])
+  func `an old session at the provider needs an emailed link, which keeps the identity`(age: Int64?)
+    throws
+  {
+    let ada = try verified("ada", age: age)
+    #expect(post("openid/signup", by: ada) == nil)
+    for path in ["keys", "factor"] { #expect(post(path, by: ada) == "unconfirmed") }
+    #expect(post("password", #"{"new":"\#(CustomerFixture.password)"}"#, by: ada) == "unconfirmed")
+    #expect(customers.send("GET", "me", by: ada).json["needsPasswordLink"] == .bool(true))
+    #expect(customers.send("POST", "password/link", by: ada).status == 202)
+    let token = try customers.mailed("ada@example.com", "password")
+    let body = #"{"token":"\#(token)","password":"\#(CustomerFixture.password)"}"#
+    #expect(post("recover/confirm", body, by: ada) == nil)
+    #expect(post("keys", Self.password, by: ada) == nil)
+    #expect(post("openid/login", by: try verified("ada", age: age)) == nil)
+  }
+
+  @Test func `a login with a second factor is fresh without the provider's confirmation`() throws {
+    let ada = try verified("ada")
+    #expect(post("openid/signup", by: ada) == nil)
+    let (factor, _) = try customers.addFactor(ada)
+    func code() -> String {
+      customers.advance(30)
+      return #""code":"\#(factor.code(at: customers.venue.time))""#
+    }
+    customers.advance(600)
+    let browser = try verified("ada", age: nil)
+    #expect(post("openid/login", "{\(code())}", by: browser) == nil)
+    #expect(
+      post("password", #"{"new":"\#(CustomerFixture.password)",\#(code())}"#, by: browser) == nil)
+  }
+
   @Test func `without a password, sensitive actions need a recent login`() throws {
     let ada = try verified("ada")
     #expect(post("openid/signup", by: ada) == nil)
@@ -281,7 +325,8 @@ private enum EchoProvider {
     let claims = """
       {"iss":"\(EchoProvider.issuer)","aud":"c","sub":"ada","iat":0,"exp":60,"nonce":"\(attempt.nonce)"}
       """
-    #expect(try client.redeem(EchoProvider.token(claims), for: attempt, at: 0).subject == "ada")
+    #expect(
+      try client.redeem(EchoProvider.token(claims), for: attempt, at: 0).identity?.subject == "ada")
     #expect(headers.withLock { $0 } == sent)
   }
 }

@@ -20,7 +20,7 @@ export function credentials(onchange) {
   const [login, profile] = [el('span'), el('span')];
   /** @param {() => void} act */
   const change = (act) => el('button', { class: 'link', onclick: act }, t('common.change'));
-  const newPassword = change(changePassword);
+  const newPassword = change(() => (me.needsPasswordLink ? mailPasswordLink() : changePassword()));
   const provider = providerLine();
   const element = panel(
     t('security.login'),
@@ -62,6 +62,14 @@ export function credentials(onchange) {
         onchange();
       },
     });
+  }
+
+  function mailPasswordLink() {
+    if (!store.state.venue.mail) return note('bad', t('login.password'), t('recovery.noMail'));
+    call('POST', 'password/link', {}).then(
+      () => note('good', t('signup.checkMail'), t('signup.checkMailText', { name: me.login })),
+      tellFailure,
+    );
   }
 
   function changePassword() {

@@ -192,7 +192,8 @@ export function providerLine() {
     const linked = [t('openid.linked'), me.openID?.email].filter(Boolean).join(': ');
     element.hidden = !state.venue.openID && !me.openID;
     say(name, label());
-    say(detail, !me.openID ? t('openid.notLinked') : me.hasPassword ? linked : `${linked}. ${t('openid.onlyLogin')}`);
+    const advice = me.needsPasswordLink ? t('openid.needsPassword') : t('openid.onlyLogin');
+    say(detail, !me.openID ? t('openid.notLinked') : me.hasPassword ? linked : `${linked}. ${advice}`);
     say(button, !me.openID ? t('openid.link') : me.hasPassword ? t('openid.unlink') : t('banner.logIn'));
   }
 

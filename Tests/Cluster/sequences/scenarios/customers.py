@@ -63,7 +63,9 @@ def openid(s):
     first, second = (
         {"sub": s.name(255), "email": s.email(), "name": s.text(2000, ANY), "nbf": 0, "exp": 2**33} for _ in range(2))
     verified(Browser(s), first)("POST openid/signup")
-    verified(Browser(s), first)("POST openid/login")
+    browser = verified(Browser(s), first)
+    browser("POST openid/login")
+    browser("POST password/link")
     browser = verified(customer(s), second, "POST openid/link/start")
     browser("POST openid/link", password=browser.password)
     browser("GET me")
