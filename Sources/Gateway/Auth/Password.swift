@@ -8,6 +8,7 @@
 import CArgon2
 import Schema
 import Support
+@_spi(_Unicode) import Swift
 import Synchronization
 import Wire
 
@@ -47,9 +48,9 @@ public struct PasswordVerifier: Hashable, Sendable {
     (self.passes, kibibytes, self.salt, self.sealed) = (UInt32(passes), memory, salt, sealed)
   }
 
-  /// Creates a verifier from the hash computed by a `PasswordJob.fresh` job.
-  public init(_ job: PasswordJob, hash: [UInt8], _ vault: Vault) {
-    self.init(salt: job.salt, sealed: vault.personalData.seal(hash))
+  /// Creates a verifier from the result of a `PasswordJob.fresh` job.
+  public init(_ job: PasswordJob, hash: PasswordHash, _ vault: Vault) {
+    self.init(salt: job.salt, sealed: vault.personalData.seal(hash.forms[0]))
   }
 
   /// The bytes for `UserSecrets.verifier`.
@@ -64,11 +65,11 @@ public struct PasswordVerifier: Hashable, Sendable {
   }
 
   /// Returns whether `hash`, computed by `PasswordJob`, matches. Compares in constant time.
-  public func matches(_ hash: [UInt8], _ vault: Vault) -> Bool {
+  public func matches(_ hash: PasswordHash, _ vault: Vault) -> Bool {
     guard let known = vault.personalData.open(sealed), known.count == Self.hashBytes else {
       return false
     }
-    return ConstantTime.equal(known, hash)
+    return hash.forms.contains { ConstantTime.equal(known, $0) }
   }
 
   /// Returns the verifier re-encrypted with the current secret, or `nil` if decryption fails.
@@ -80,9 +81,15 @@ public struct PasswordVerifier: Hashable, Sendable {
   }
 }
 
+/// The 32-byte hashes of a password's Unicode forms, of which there is at least one.
+public struct PasswordHash: Sendable {
+  fileprivate let forms: [[UInt8]]
+}
+
 /// A password to be hashed on a dedicated thread.
 public struct PasswordJob: Sendable {
-  private let password: [UInt8]
+  /// The distinct encodings of the password.
+  private var forms: [[UInt8]]
   fileprivate let salt: [UInt8]
   private let passes: UInt32
   private let kibibytes: UInt32
@@ -91,26 +98,32 @@ public struct PasswordJob: Sendable {
 
   /// Creates a job for checking `password` against `verifier`.
   public init(_ password: String, against verifier: PasswordVerifier, _ slot: LoginSlot) {
-    self.password = Array(password.utf8)
-    salt = verifier.salt
-    passes = verifier.passes
-    kibibytes = verifier.kibibytes
+    (salt, passes, kibibytes) = (verifier.salt, verifier.passes, verifier.kibibytes)
     self.slot = slot
+    forms = password.unicodeForms
   }
 
   /// Creates a job for storing `password` with a new salt.
   public static func fresh(_ password: String, _ slot: LoginSlot) -> PasswordJob {
     var verifier = PasswordVerifier.placeholder
     verifier.salt = Random.bytes(verifier.salt.count)
-    return PasswordJob(password, against: verifier, slot)
+    var job = PasswordJob(password, against: verifier, slot)
+    // A node of release 0.6 tries only the typed form, so that is kept unless no other device could produce it.
+    job.forms = [job.forms.count > 2 ? job.forms[1] : job.forms[0]]
+    return job
   }
 
-  /// Returns the 32-byte hash, or an empty array if memory runs out. Takes about 40 ms.
-  public func run() -> [UInt8] {
-    var hash = [UInt8](repeating: 0, count: 32)
-    let result = argon2id_hash_raw(
-      passes, kibibytes, 1, password, password.count, salt, salt.count, &hash, hash.count)
-    return result == ARGON2_OK.rawValue ? hash : []
+  /// Returns the hash, or `nil` if memory runs out. Takes about 40 ms for each form.
+  public func run() -> PasswordHash? {
+    var hashes: [[UInt8]] = []
+    for form in forms {
+      var hash = [UInt8](repeating: 0, count: 32)
+      let result = argon2id_hash_raw(
+        passes, kibibytes, 1, form, form.count, salt, salt.count, &hash, hash.count)
+      guard result == ARGON2_OK.rawValue else { return nil }
+      hashes.append(hash)
+    }
+    return PasswordHash(forms: hashes)
   }
 }
 
@@ -169,4 +182,13 @@ public final class LoginSlot: Sendable {
   package init(free: @escaping @Sendable () -> Void) { self.free = free }
 
   deinit { free() }
+}
+
+extension String {
+  /// The distinct UTF-8 spellings of the text: as given, composed and decomposed.
+  var unicodeForms: [[UInt8]] {
+    [_nfc.flatMap(\.utf8), _nfd.flatMap(\.utf8)].reduce(into: [Array(utf8)]) {
+      if !$0.contains($1) { $0.append($1) }
+    }
+  }
 }

@@ -107,14 +107,11 @@ public struct UserSteps: Sendable {
 
   /// Hashes a password.
   public func hash(
-    _ job: PasswordJob, _ then: @escaping @Sendable ([UInt8]) -> Action
+    _ job: PasswordJob, _ then: @escaping @Sendable (PasswordHash) -> Action
   ) -> Action {
     .offload(
       .passwordHash,
-      then: {
-        let hash = job.run()
-        return hash.isEmpty ? Self.fail(.busy) : then(hash)
-      }, failure: UserError.busy.response)
+      then: { job.run().map(then) ?? Self.fail(.busy) }, failure: UserError.busy.response)
   }
 
   /// Records an attempt before credentials are checked, and continues unless it is rate limited.

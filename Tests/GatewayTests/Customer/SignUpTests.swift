@@ -43,6 +43,27 @@ struct SignUpTests {
     #expect(confirm("recover", token).code == "link")
   }
 
+  private static let forms = ["\u{1EC7}", "e\u{323}\u{302}", "\u{EA}\u{323}"].map {
+    "seven tall ships in Vi\($0)t Nam"
+  }
+
+  @Test(arguments: forms.indices)
+  func `a password works in each of its Unicode forms`(chosen: Int) throws {
+    let token = try customers.invite("ada@example.com")
+    #expect(confirm("signup", token, Self.forms[chosen]).status == 200)
+    for form in Self.forms {
+      #expect(customers.login("ada@example.com", form, by: TestBrowser()).status == 200)
+    }
+    #expect(
+      customers.login("ada@example.com", "seven tall ships in Viet Nam", by: TestBrowser()).code
+        == "wrong")
+  }
+
+  @Test func `an email address works in each of its Unicode forms`() throws {
+    #expect(confirm("signup", try customers.invite("j\u{FC}rgen@example.com")).status == 200)
+    #expect(customers.login("ju\u{308}rgen@example.com", by: TestBrowser()).status == 200)
+  }
+
   private func close(_ name: String) throws -> UserID {
     let id = try customers.user(name).id
     try customers.venue.administer(.users(.setUser(SetUser(user: id, change: .state(.closed)))))

@@ -92,20 +92,19 @@ import Wire
     let slots = LoginConcurrencyLimit()
     let place = try #require(slots.take(isKnown: false))
     let job = PasswordJob.fresh("correct horse, 7 batteries", place)
-    let verifier = PasswordVerifier(job, hash: job.run(), Self.vault)
+    let verifier = PasswordVerifier(job, hash: try #require(job.run()), Self.vault)
     let stored = try #require(PasswordVerifier(stored: verifier.stored))
     #expect(stored == verifier)
     #expect(verifier.stored.count <= UserSecrets.verifierMax)
-    func hash(_ password: String, _ verifier: PasswordVerifier) -> [UInt8] {
-      PasswordJob(password, against: verifier, place).run()
+    func hash(_ password: String, _ verifier: PasswordVerifier) throws -> PasswordHash {
+      try #require(PasswordJob(password, against: verifier, place).run())
     }
-    let right = hash("correct horse, 7 batteries", stored)
+    let right = try hash("correct horse, 7 batteries", stored)
     #expect(stored.matches(right, Self.vault))
     #expect(stored.matches(right, Self.renewed))
     #expect(!stored.matches(right, Self.stranger))
-    #expect(!stored.matches(hash("correct horse, 7 Batteries", stored), Self.vault))
-    #expect(!stored.matches([], Self.vault))
-    #expect(!PasswordVerifier.placeholder.matches(hash("", .placeholder), Self.vault))
+    #expect(try !stored.matches(hash("correct horse, 7 Batteries", stored), Self.vault))
+    #expect(try !PasswordVerifier.placeholder.matches(hash("", .placeholder), Self.vault))
     #expect(PasswordVerifier(stored: []) == nil)
   }
 
