@@ -2,6 +2,8 @@
 //
 // Not here: the text of a message (Gateway's Mail), retries (Gateway's Outbox).
 
+import CCurl
+import Support
 import Synchronization
 
 /// An SMTP server and how to connect to it.
@@ -54,33 +56,30 @@ public final class SMTPClient: Sendable {
   /// Aborts the current and all later submissions. Can be called from any thread.
   public func cancel() { cancelled.store(true, ordering: .relaxed) }
 
-  /// Returns whether `text` is one plain address. A line break in it would inject an SMTP command.
-  public static func isAddress(_ text: String) -> Bool {
-    let parts = text.utf8.split(separator: UInt8(ascii: "@"), omittingEmptySubsequences: false)
-    return parts.count == 2 && (1...64).contains(parts[0].count)
-      && (1...189).contains(parts[1].count) && consists(parts[0], ofAlphanumericsAnd: "._%+-'")
-      && consists(parts[1], ofAlphanumericsAnd: ".-")
+  /// Returns the address with an international domain in its ASCII form, which every server accepts.
+  public static func withASCIIDomain(_ address: String) -> String {
+    let parts = address.unicodeScalars.split(separator: "@")
+    guard parts.count == 2, !parts[1].allSatisfy(\.isASCII),
+      let host = castle_curl_ascii_host(String(parts[1]))
+    else { return address }
+    defer { curl_free(host) }
+    return String(parts[0]) + "@" + String(cString: host)
   }
 
   /// Returns whether `text` is a host name or an address literal such as `[192.0.2.1]`.
   public static func isHeloName(_ text: String) -> Bool {
     let isLiteral = text.hasPrefix("[") && text.hasSuffix("]")
     let name = (isLiteral ? text.dropFirst().dropLast() : text[...]).utf8
+    let marks = (isLiteral ? ".:" : ".-").utf8
     return (1...253).contains(name.count)
-      && consists(name, ofAlphanumericsAnd: isLiteral ? ".:" : ".-")
-  }
-
-  private static func consists(
-    _ bytes: some Sequence<UInt8>, ofAlphanumericsAnd others: String
-  ) -> Bool {
-    bytes.allSatisfy {
-      (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20) || others.utf8.contains($0)
-    }
+      && name.allSatisfy {
+        (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20) || marks.contains($0)
+      }
   }
 
   /// Submits `message`, which has its headers and CRLF line endings. Blocks for up to a minute per connection.
   public func send(_ message: [UInt8], from sender: String, to recipient: String) -> SMTPResult {
-    guard Self.isAddress(sender), Self.isAddress(recipient) else {
+    guard MailAddress.isValid(sender), MailAddress.isValid(recipient) else {
       return .rejected("the sender or recipient is not an email address")
     }
     return submit(message, from: sender, to: recipient)

@@ -5,7 +5,7 @@ import os
 import signal
 
 import pytest
-from browser import Browser, customer, invite
+from browser import PASSWORD, Browser, customer, invite
 from castle import Cluster, until
 from mail_server import flags
 from people import Clock
@@ -67,6 +67,20 @@ def running(*more, nodes=1):
                 invite(cluster, f"{name}@example.com")
             cluster.wait_shown()
             yield venue
+
+
+def test_every_ordinary_address_gets_its_link_and_logs_in():
+    names = ["r&d=a/b@example.com", "{ada}~#1@example.com", "jürgen@example.com", "ada@müller.example"]
+    with Postfix() as postfix, Cluster(nodes=1, extra=flags(postfix.port)) as cluster:
+        postfix.start(virtual_mailbox_domains="example.com xn--mller-kva.example")
+        cluster.admin("POST", "/admin/v1/policy", {"signUp": "open"})
+        cluster.wait_shown()
+        for number, name in enumerate(names):
+            browser = Browser(cluster, f"127.0.0.{10 + number}")
+            browser.send("POST", "signup", {"name": name})
+            token = postfix.token(name.replace("müller", "xn--mller-kva"), "signup")
+            browser.send("POST", "signup/confirm", {"token": token, "password": PASSWORD})
+            assert browser.send("GET", "me")["login"] == name
 
 
 @pytest.mark.parametrize(("reply", "settings"), [

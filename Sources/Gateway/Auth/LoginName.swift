@@ -30,18 +30,7 @@ public struct LoginName: Hashable, Sendable {
   }
 
   /// Whether the name is an email address that is safe to put in a mail header.
-  public var isMailAddress: Bool {
-    let parts = text.split(separator: "@", omittingEmptySubsequences: false)
-    guard parts.count == 2, (1...64).contains(parts[0].utf8.count),
-      (1...189).contains(parts[1].utf8.count)
-    else { return false }
-    func isPlain(_ byte: UInt8) -> Bool {
-      (0x61...0x7A).contains(byte) || (0x30...0x39).contains(byte) || byte == UInt8(ascii: ".")
-        || byte == UInt8(ascii: "-")
-    }
-    return parts[0].utf8.allSatisfy { isPlain($0) || "_%+'".utf8.contains($0) }
-      && parts[1].utf8.allSatisfy(isPlain)
-  }
+  public var isMailAddress: Bool { MailAddress.isValid(text) }
 }
 
 extension Vault {
@@ -71,8 +60,8 @@ extension Vault {
     User.holder(among: users(named: name, in: catalog.directory), at: catalog.behaviour)
   }
 
-  /// Returns the name's hash under each cluster secret that this node has.
+  /// Returns the name's hash under each cluster secret that this node has, and in each Unicode form.
   package func hashes(of name: LoginName) -> [ShortHash] {
-    names.all(Array(name.text.utf8)).map { ShortHash($0) }
+    name.text.unicodeForms.flatMap { names.all($0) }.map { ShortHash($0) }
   }
 }

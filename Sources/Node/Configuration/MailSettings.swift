@@ -39,8 +39,9 @@ struct MailSettings {
     guard let from = sources[.mailFrom] else {
       throw value.needs(.mailFrom, ", the sender address")
     }
-    (senderName, sender) = Self.mailbox(from.text)
-    guard SMTPClient.isAddress(sender) else {
+    let mailbox = Self.mailbox(from.text)
+    (senderName, sender) = (mailbox.0, SMTPClient.withASCIIDomain(mailbox.1))
+    guard MailAddress.isValid(sender) else {
       throw from.invalid("'\(from.text)' is not an email address")
     }
     guard let publicURL else {

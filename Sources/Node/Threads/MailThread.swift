@@ -168,6 +168,7 @@ final class MailThread: Sendable {
     }
     let name = mail.digestName ?? mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
     var mail = mail
+    mail.to = SMTPClient.withASCIIDomain(mail.to)
     mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
     let result = smtp.client.send(message, from: smtp.sender, to: mail.to)

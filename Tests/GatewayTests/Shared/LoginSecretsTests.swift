@@ -152,7 +152,7 @@ import Wire
     for typed in ["", "  ", "a b", "a\u{0}b", "a\nb", String(repeating: "a", count: 255)] {
       #expect(LoginName(typed) == nil)
     }
-    for typed in ["ann", "a@b@c", "a@", "@b", "a\r\nbcc:x@y", "ä@example.com", "a,b@c"] {
+    for typed in ["ann", "a@b@c", "a@", "@b", "a\r\nbcc:x@y", "a;b@example.com", "a,b@c"] {
       #expect(LoginName(typed)?.isMailAddress != true)
     }
   }

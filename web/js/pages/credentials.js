@@ -7,7 +7,7 @@ import { leave } from '../market/account.js';
 import { store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { openForm, tellFailure, textField } from '../views/form.js';
+import { EMAIL, openForm, tellFailure, textField } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
 import { providerLine } from './openid.js';
@@ -33,7 +33,7 @@ export function credentials(onchange) {
   );
 
   function changeName() {
-    const name = textField(t('login.name'), { type: 'email', autocomplete: 'username', required: true });
+    const name = textField(t('login.name'), EMAIL);
     const proof = proofOf(me);
     openForm({
       title: t('login.name'),

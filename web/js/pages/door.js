@@ -9,7 +9,7 @@ import { store } from '../market/state.js';
 import { call, logIn, takeLink } from '../net/person.js';
 import { t } from '../text/more.js';
 import { ask } from '../views/confirm.js';
-import { openForm, textField } from '../views/form.js';
+import { EMAIL, openForm, textField } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { codeField, placeCode } from '../views/proof.js';
 import { begin } from '../views/session.js';
@@ -17,8 +17,7 @@ import { providerButton, signin, wantsProvider } from '../views/signin.js';
 import { consent } from './consent.js';
 import { returnFromProvider, visitProvider } from './openid.js';
 
-const nameField = (/** @type {string} */ name) =>
-  textField(name, { type: 'email', autocomplete: 'username', spellcheck: 'false', required: true });
+const nameField = (/** @type {string} */ name) => textField(name, EMAIL);
 const passwordField = () =>
   textField(t('signup.newPassword'), { type: 'password', autocomplete: 'new-password', required: true });
 

@@ -121,6 +121,15 @@ export function openForm({ title, text = '', body = [], fields, yes, send, place
   return dialog;
 }
 
+/** The properties of a field for an email address. With `type=email`, browsers reject or rewrite international ones. */
+export const EMAIL = {
+  inputmode: 'email',
+  autocomplete: 'username',
+  autocapitalize: 'none',
+  spellcheck: 'false',
+  required: true,
+};
+
 /**
  * A field for a text.
  * @param {string} name @param {Record<string, unknown>} properties @param {Node} [extra]
