@@ -199,6 +199,9 @@ extension Int {
 
 /// Path manipulation that does not access the disk.
 public enum DiskPath {
+  /// The directory at the root of an ext4 volume, which only root can read.
+  public static let lostAndFound = "lost+found"
+
   /// Returns the parent directory, or `nil` for the root and for a relative name without a slash.
   public static func parent(of path: String) -> String? {
     var end = path.endIndex

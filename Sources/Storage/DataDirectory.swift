@@ -277,8 +277,8 @@ public struct DataDirectory: Sendable {
   ) throws(StorageError) -> (identity: LogIdentity, epoch: UInt32)? {
     let names = try disk.list(path)
     guard names.contains("identity") else {
-      // A crash before the identity was written can leave these files.
-      let own = ["lock", "identity.tmp", genesisName, genesisName + ".tmp"]
+      // A crash before the identity was written can leave these files, and a new volume has `lost+found`.
+      let own = ["lock", "identity.tmp", genesisName, genesisName + ".tmp", DiskPath.lostAndFound]
       let foreign = names.filter { !own.contains($0) }
       guard foreign.isEmpty else {
         throw StorageError(

@@ -92,3 +92,17 @@ def test_a_node_with_a_damaged_file_is_repaired_or_names_the_problem(kind, fault
                 assert "the state store is damaged" in said(), error
                 until(60, said, lambda: exctl(cluster, "health")[0] == exctl(cluster, "verify")[0] == DONE)
             assert (json.loads(result) if code == DONE else ok(cluster, "verify", "--history"))["equal"] is True
+
+
+def test_the_root_of_a_new_volume_holds_a_node_a_backup_or_a_restore():
+    cluster = Cluster(nodes=1)
+    for name in ("node1", "backups", "restored"):
+        (cluster.folder / name / "lost+found").mkdir(parents=True, mode=0)
+    with cluster:
+        anna = cluster.customer("anna", BTC=1)
+        ok(cluster, "backup", "once", "--to", str(cluster.folder / "backups"))
+        cluster.kill(0)
+        restored = cluster.folder / "restored"
+        ok(cluster, "snapshot", "restore", str(cluster.folder / "backups"), "--data-dir", str(restored), "--id", "1")
+        cluster.serve(0, **{"--data-dir": restored})
+        assert float(anna.balances()["BTC"][0]) == 1

@@ -45,7 +45,8 @@ tls-key = {tmp_path}/no.key
         "line 6: priority: '300' is not a number from 0 to 255",
         "line 7: log-level: 'loud' is not a log level (trace, debug, info, notice, warning, error)",
         "line 9: 'peers' is given twice",
-        f"line 10: admin-token-file: the admin token file {token} has mode 0644: others can read it, use 0600",
+        f"line 10: admin-token-file: the admin token file {token} has mode 0644: all users can access it, "
+        "use 0600 or 0440",
         "--tls-certificate is missing (or EXNODE_TLS_CERTIFICATE)",
     ]
     # What a file leaves to flags is no mistake of it.
@@ -68,7 +69,7 @@ def high_fee_genesis(**more: bool) -> str:
     ({"genesis": "missing.json"}, "cannot read the genesis file missing.json"),
     ({"genesis": "broken.json"}, "not JSON"),
     ({"genesis": "dear.json"}, "makerFee of AB is a commission of 10 %"),
-    ({"client-listen": "0.0.0.0:18081"}, "a new cluster needs a genesis"),
+    ({"client-listen": "0.0.0.0:18081", "cluster-secret-file": "token"}, "a new cluster needs a genesis"),
     ({"peer-listen": "127.0.0.1:18081", "client-listen": "127.0.0.1:18081"}, "use the same port"),
     ({"shared-listen": "0.0.0.0:7081"}, "use the same port"),
     ({"data-dir": "token/data"}, "Not a directory"),

@@ -139,9 +139,12 @@ import Testing
     let short = try folder.write("short", utf8("0123456789abcde"))
     let tooShort = errorMessage { try SmallFile.readSecret(short, what: "secret") }
     #expect(tooShort == "the secret \(short) must contain 16 to 1024 bytes, but contains 15")
-    let shared = try folder.write("shared", utf8("0123456789abcdef"), mode: 0o640)
+    let shared = try folder.write("shared", utf8("0123456789abcdef"), mode: 0o644)
     let readable = errorMessage { try SmallFile.readSecret(shared, what: "secret") }
-    #expect(readable == "the secret \(shared) has mode 0640: others can read it, use 0600")
+    #expect(
+      readable == "the secret \(shared) has mode 0644: all users can access it, use 0600 or 0440")
+    let mounted = try folder.write("mounted", utf8("0123456789abcdef"), mode: 0o440)
+    #expect(try SmallFile.readToken(mounted, what: "token") == utf8("0123456789abcdef"))
   }
 
   @Test func `a missing or oversized file is named`() throws {

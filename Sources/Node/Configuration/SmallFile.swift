@@ -42,7 +42,7 @@ enum SmallFile {
       "the \(what) \(path) must contain 16 to 1024 bytes, but contains \(secrets[0].count)")
   }
 
-  /// Reads a text file that only its owner can read.
+  /// Reads a text file that only its owner and group can read.
   static func readPrivateText(_ path: String, what: String) throws(SettingError) -> PlainText {
     try decoded(try readPrivate(path, what: what), path, what)
   }
@@ -58,9 +58,11 @@ enum SmallFile {
 
   private static func readPrivate(_ path: String, what: String) throws(SettingError) -> [UInt8] {
     let file = try contents(path, what: what)
-    guard file.mode & 0o077 == 0 else {
+    // Kubernetes and systemd give the service its secrets through the group's permissions.
+    guard file.mode & 0o007 == 0 else {
       let mode = String(file.mode, radix: 8)
-      throw SettingError("the \(what) \(path) has mode 0\(mode): others can read it, use 0600")
+      throw SettingError(
+        "the \(what) \(path) has mode 0\(mode): all users can access it, use 0600 or 0440")
     }
     return file.bytes
   }

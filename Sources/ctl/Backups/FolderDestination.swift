@@ -49,7 +49,7 @@ struct FolderDestination: BackupDestination {
     _ folder: String, _ prefix: String, _ found: inout [BackupFile]
   ) throws(StorageError) {
     guard try disk.exists(path(folder)) else { return }
-    for entry in try disk.list(path(folder)) {
+    for entry in try disk.list(path(folder)) where entry != DiskPath.lostAndFound {
       let name = folder.isEmpty ? entry : "\(folder)/\(entry)"
       guard name.hasPrefix(prefix) || prefix.hasPrefix(name + "/") else { continue }
       var status = stat()

@@ -1,6 +1,6 @@
 """Private copies of a pod's secrets.
 
-Kubernetes makes the files of a Secret readable by the pod's group, which exnode and excustody reject. The copies are in
+Kubernetes changes the files of a Secret at any time, but a running node must keep its cluster secret. The copies are in
 the pod's shared memory: they reach no disk, and unlike an emptyDir they do not stop `kubectl drain`.
 """
 
