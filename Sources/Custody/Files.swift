@@ -19,9 +19,13 @@ enum InputFile {
     return try decoded(bytes, path, "the PSBT").lines.map { PlainText.trimmed($0) }.joined()
   }
 
-  /// Returns the first line of a file that only its owner and group can read.
+  /// Returns the only line of a file that only its owner and group can read.
   static func secret(_ path: String, what: String) throws -> String {
-    let line = try secretText(path, what: what).firstNonBlankLine
+    let text = try secretText(path, what: what)
+    if let flaw = text.secretFlaw {
+      throw CustodyError("\(what) \(path) \(flaw); it must contain only its value")
+    }
+    let line = text.firstNonBlankLine
     guard !line.isEmpty else { throw CustodyError("\(what) \(path) is empty") }
     return line
   }

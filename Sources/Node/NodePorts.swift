@@ -42,24 +42,26 @@ struct NodePorts {
     guard var api = AdminAPI(token: settings.adminToken) else {
       preconditionFailure("the settings were not validated")
     }
+    let hasSecret = !settings.clusterSecrets.isEmpty
     let peers = PeerNetwork(
       context: PeerContext(
-        id: settings.id, secrets: PeerSecret.all(settings.clusterSecrets + settings.nextSecrets),
-        tls: settings.clusterSecrets.isEmpty ? nil : try PeerCertificate(),
+        id: settings.id,
+        secrets: PeerSecret.all(hasSecret ? settings.clusterSecrets + settings.nextSecrets : []),
+        tls: hasSecret ? try PeerCertificate() : nil,
         hooks: hooks(queues, shared, ClusterSearch(files, genesis, shared)),
         metrics: shared.metrics, log: shared.log),
       own: settings.ownPeerAddress, others: settings.others)
     let known = try clusterSecrets(settings, files.directory.genesisHash, shared)
     let secrets = SecretBox(known, for: "api secrets")
     // Logins are disabled without a cluster secret, because user data could not be encrypted.
-    let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
+    let flow = hasSecret ? LoginFlow(vault: Vault(known)) : nil
     let venue = genesis.contents.clusterID
     let composer = flow.flatMap { Self.mailComposer(settings, $0.vault) }
     let issuer = settings.web.branding.ownName ?? venue
     let client = clientService(settings, flow, issuer, composer, secrets, shared, queues)
     api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, issuer) }
     api.authenticator?.composer = composer
-    api.vault = flow?.vault
+    api.vault = flow?.vault ?? (settings.nextSecrets.isEmpty ? nil : Vault(known))
     let addresses = AddressConnections(connectionLimits(settings), watch: shared.bans)
     let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))

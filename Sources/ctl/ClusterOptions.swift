@@ -110,7 +110,11 @@ struct ClusterOptions: ParsableArguments {
   }
 
   static func token(_ file: String) throws(CtlFailure) -> String {
-    let token = try smallText(file, what: "admin token file", bytesMax: 4096).firstNonBlankLine
+    let text = try smallText(file, what: "admin token file", bytesMax: 4096)
+    if let flaw = text.secretFlaw {
+      throw CtlFailure("the admin token file \(file) \(flaw); it must contain only the token")
+    }
+    let token = text.firstNonBlankLine
     guard !token.isEmpty, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
       throw CtlFailure(
         "invalid admin token file \(file), line 1: expected a token of printable ASCII characters")

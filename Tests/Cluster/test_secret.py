@@ -123,3 +123,68 @@ def test_a_wrong_secret_is_found_in_logins_replayed_from_the_log_and_can_be_give
         assert not cluster.told(0)["ready"]
         assert reseal(cluster)["lostPersons"] == [1]
         cluster.wait_ready()
+
+
+def write_secret(cluster, text):
+    (cluster.folder / "cluster.secret").write_text(text)
+
+
+def failed_start(cluster, node=0, **flags):
+    cluster.start(node, **flags)
+    assert cluster.processes[node].wait(30) != 0
+    return cluster.log(node).splitlines()[-1]
+
+
+EXPOSED = {"--cluster-secret-file": None, "--public-url": "https://castle.example"}
+
+
+def test_a_new_cluster_needs_a_secret_and_a_token_without_a_comment():
+    cluster = Cluster(nodes=1)
+    try:
+        assert "cluster-secret-file is not set; a new cluster needs" in failed_start(cluster, **EXPOSED)
+        write_secret(cluster, f"# Castle cluster secret\n{secrets.token_hex(32)}\n")
+        assert "starts with a comment" in failed_start(cluster)
+        write_secret(cluster, secrets.token_hex(32))
+        (cluster.folder / "admin.token").write_text(f"#admin-token-for-production\n{cluster.token}\n")
+        assert "it must contain only the token" in failed_start(cluster)
+    finally:
+        cluster.__exit__(None, None, None)
+
+
+def test_a_cluster_with_a_doubtful_secret_replaces_a_node_and_is_unhealthy_until_it_has_rotated():
+    cluster = Cluster()
+    write_secret(cluster, "Castle cluster secret")
+    with cluster:
+        anna = cluster.customer("anna", BTC=1)
+        write_secret(cluster, f"Castle cluster secret\n{secrets.token_hex(32)}\n")
+        for node in range(3):
+            restart(cluster, node)
+        assert "has more than one line" in refused(cluster, "health")
+        assert "may be a comment" in exctl(cluster, "checklist")[1]
+        cluster.kill(2)
+        cluster.start(cluster.grow(), **{"--cluster-state": "existing"})
+        ok(cluster, "member", "replace", "3", "4")
+        new = new_secret(cluster)
+        for flag in ("--next-secret-file", "--cluster-secret-file"):
+            for node in cluster.alive():
+                restart(cluster, node, **{flag: new})
+            assert reseal(cluster)["lostKeys"] == []
+        assert all(cluster.told(node)["accessFaults"] == [] for node in cluster.alive())
+        assert float(anna.balances()["BTC"][0]) == 1
+
+
+def test_a_cluster_without_a_secret_gets_one_and_keeps_its_keys():
+    cluster = Cluster(nodes=1)
+    try:
+        cluster.serve(0, **{"--cluster-secret-file": None})
+        anna = cluster.customer("anna", BTC=1)
+        ok(cluster, "health")
+        restart(cluster, 0, **EXPOSED)
+        assert "cluster-secret-file is not set" in refused(cluster, "health")
+        restart(cluster, 0, **EXPOSED, **{"--next-secret-file": cluster.folder / "cluster.secret"})
+        assert reseal(cluster)["lostKeys"] == []
+        restart(cluster, 0, **{"--public-url": EXPOSED["--public-url"]})
+        ok(cluster, "health")
+        assert float(anna.balances()["BTC"][0]) == 1
+    finally:
+        cluster.__exit__(None, None, None)

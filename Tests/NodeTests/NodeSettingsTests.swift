@@ -53,7 +53,6 @@ import Testing
     ("trusted-proxies = 10.0.0.0/33", "'10.0.0.0/33' is not a list of addresses or ranges"),
     ("history-archive = https://bucket", "'https://bucket' is not s3://BUCKET/FOLDER"),
     ("history-archive-mib = 5", "needs --history-archive"),
-    ("next-secret-file = /next", "needs --cluster-secret-file"),
     ("mail-from = a@b.example", "needs --mail-url"),
     ("mail-url = smtp://localhost:25", "needs --mail-from"),
     ("mail-url = smtp://localhost:25\nmail-from = a@b.example", "needs --public-url"),
@@ -130,8 +129,14 @@ import Testing
 
   // MARK: Secret files
 
-  @Test func `a token is the trimmed first line of its file`() throws {
-    let path = try folder.write("token", utf8("\u{FEFF}  0123456789abcdef \r\nsecond line"))
+  @Test func `a token is the only line of its file, trimmed`() throws {
+    for text in ["#admin-token-for-production\n0123456789abcdef", "0123456789abcdef\nsecond line"] {
+      let path = try folder.write("commented", utf8(text))
+      #expect(
+        errorMessage { try SmallFile.readToken(path, what: "token") }?.contains("only the token")
+          == true)
+    }
+    let path = try folder.write("token", utf8("\u{FEFF}  0123456789abcdef \r\n\r\n"))
     #expect(try SmallFile.readToken(path, what: "token") == utf8("0123456789abcdef"))
   }
 

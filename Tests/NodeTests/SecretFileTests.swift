@@ -24,7 +24,7 @@ import Testing
   private func read(_ file: [UInt8]) throws -> [[UInt8]] {
     let folder = TemporaryDirectory()
     return try withExtendedLifetime(folder) {
-      try SmallFile.readSecret(folder.write("secret", file), what: "secret")
+      try SmallFile.readSecret(folder.write("secret", file), what: "secret").all
     }
   }
 
@@ -73,5 +73,24 @@ import Testing
   @Test func `a binary secret that looks like UTF-16 has both forms`() throws {
     let file = [0xFE, 0xFF] + [UInt8](repeating: 0x88, count: 16)
     #expect(try read(file) == [utf8(String(repeating: "\u{8888}", count: 8)), file])
+  }
+
+  @Test(arguments: [
+    utf8("# Castle cluster secret\n\(word)\n"), utf8("# put the cluster secret here\n"),
+    utf8("-----BEGIN SECRET-----\n\(word)"), utf8("Castle cluster secret\r\n\r\n\(word)"),
+    little("\u{FEFF}# Castle cluster secret\r\n\(word)"),
+    utf8("# Castle cluster secret\n") + binary,
+    utf8("# Geheimnis f") + [0xFC] + utf8("r Castle\n\(word)"),
+  ])
+  func `a comment or a title is a flaw`(file: [UInt8]) {
+    #expect(SecretForms(file: file).flaw != nil)
+  }
+
+  @Test(arguments: [
+    utf8("\n\(word)\n\n"), utf8("seven tall ships at dawn"), little("\u{FEFF}\(word)\r\n"),
+    [0x23] + Array(0x80..<0xA0) + [0x0A, 0x91],
+  ])
+  func `one line or random bytes have no flaw`(file: [UInt8]) {
+    #expect(SecretForms(file: file).flaw == nil)
   }
 }

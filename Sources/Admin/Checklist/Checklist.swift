@@ -106,6 +106,10 @@ struct Checklist {
       add(
         .warning, .tls, "A certificate in the chain of \(nodes) expires within 14 days.",
         "Renew the files `tls-certificate` and `tls-key`.")
+    case .weakSecret:
+      add(
+        .danger, .nodes, "The cluster secret of \(nodes) is missing or may be a comment.",
+        "Follow the fault in `exctl health`.")
     case .noTrustedProxy:
       add(
         .warning, .proxies,

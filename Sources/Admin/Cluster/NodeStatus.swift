@@ -30,6 +30,8 @@ public struct NodeProblems: Sendable {
   public var storeFaults: [String] = []
   /// The causes that lock customers out.
   public var clientFaults: [String] = []
+  /// The causes that could let a stranger pass as a node or a customer.
+  public var accessFaults: [String] = []
   /// The problems that affect neither the latest data nor trading.
   public var warnings: [String] = []
   /// The number of archive objects that are known to be missing or corrupt.
@@ -39,7 +41,8 @@ public struct NodeProblems: Sendable {
 
   fileprivate func write(to w: inout JSONWriter) {
     let lists: KeyValuePairs<StaticString, [String]> = [
-      "storeFaults": storeFaults, "clientFaults": clientFaults, "warnings": warnings,
+      "storeFaults": storeFaults, "clientFaults": clientFaults, "accessFaults": accessFaults,
+      "warnings": warnings,
     ]
     for (name, lines) in lists {
       w.key(name)

@@ -23,7 +23,8 @@ struct ResealHandlers: AdminHandlers {
 
   func reseal() throws(AdminRequestError) -> Action {
     guard let vault = context.vault else {
-      throw .failure(AdminFailure(409, "this node has no cluster secret"))
+      throw .failure(
+        AdminFailure(409, "this node has no cluster secret; start it with --next-secret-file"))
     }
     let (key, user) = try context.readBody { fields throws(AdminFailure) in
       (

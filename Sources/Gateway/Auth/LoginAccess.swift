@@ -13,6 +13,7 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
   /// The `Origin` header form: lower case, without a default port or trailing slash.
   public let origin: String
   public let host: String
+  public let isLoopback: Bool
 
   /// Parses `http://host[:port]` or `https://host[:port]`, with an optional trailing slash.
   public init?(_ text: String) {
@@ -23,6 +24,7 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
   init?(_ url: NodeURL) {
     guard !url.host.contains(where: "'%".contains) else { return nil }
     (isSecure, host) = (url.isSecure, url.host.lowercased())
+    isLoopback = url.isLoopback
     let (all, defaultPort) = (url.description.lowercased(), isSecure ? ":443" : ":80")
     origin = all.hasSuffix(defaultPort) ? String(all.dropLast(defaultPort.count)) : all
   }

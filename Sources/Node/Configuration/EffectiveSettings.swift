@@ -11,7 +11,7 @@ extension NodeSettings {
   var warnings: [String] {
     let proxies =
       "trusted-proxies includes every address, so any client can claim any address; list only your proxies"
-    return history.warnings + web.branding.warnings
+    return history.warnings + web.branding.warnings + [secretFault].compactMap { $0 }
       + (trustedProxies.includesEveryone ? [proxies] : [])
   }
 

@@ -38,15 +38,15 @@ struct NodeFlags: ParsableArguments {
   var peers: String?
   @Option(
     help: """
-      A file (mode 0600) containing the admin API token: 16 to 1024 printable ASCII characters. \
+      A file (mode 0600) containing only the admin API token: 16 to 1024 printable ASCII characters. \
       Required.
       """)
   var adminTokenFile: String?
   @Option(
     help: """
-      A file (mode 0600) containing the cluster secret: 16 to 1024 bytes, the same on all nodes. \
-      It authenticates peers and encrypts API secrets and login data. Required for user logins and \
-      for peers on other machines (default: none).
+      A file (mode 0600) containing only the cluster secret: 16 to 1024 bytes, the same on all nodes. \
+      It authenticates peers and encrypts API secrets and login data. Required for user logins, and \
+      if other machines can reach the node (default: none).
       """)
   var clusterSecretFile: String?
   @Option(

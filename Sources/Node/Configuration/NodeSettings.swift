@@ -52,10 +52,11 @@ struct NodeSettings {
   var peers: [PeerAddress]
   /// The token that authenticates admin requests.
   var adminToken: [UInt8]
-  /// The secret that authenticates peers; may be empty only on loopback. It has one or two `SecretForms`.
-  var clusterSecrets: [[UInt8]]
-  /// The replacement secret during a rotation, in the same form; usually empty.
-  var nextSecrets: [[UInt8]] = []
+  /// The secret that authenticates peers, which may be absent only if they are on loopback, and its replacement during a
+  /// rotation.
+  private let secrets: (current: SecretForms, next: SecretForms)
+  var clusterSecrets: [[UInt8]] { secrets.current.all }
+  var nextSecrets: [[UInt8]] { secrets.next.all }
   /// The path of the genesis file, which ClusterGenesis reads when needed.
   var genesisFile: String?
   /// The maximum number of outcomes kept for duplicate detection, each until 60 s after its
@@ -107,16 +108,10 @@ struct NodeSettings {
     adminListen = try Self.address(.adminListen, "127.0.0.1:7081", sources)
     peers = try Self.peers(sources, id: id, own: peerListen)
     adminToken = try Self.adminToken(sources)
-    clusterSecrets = []
-    if let file = sources[.clusterSecretFile] {
-      clusterSecrets = try Self.secrets(in: file, what: "cluster secret file")
-    }
-    if let file = sources[.nextSecretFile] {
-      guard !clusterSecrets.isEmpty else {
-        throw file.needs(.clusterSecretFile, ", whose secret it replaces")
-      }
-      nextSecrets = try Self.secrets(in: file, what: "next secret file")
-    }
+    secrets = (
+      try Self.secret(in: sources[.clusterSecretFile], what: "cluster secret file"),
+      try Self.secret(in: sources[.nextSecretFile], what: "next secret file")
+    )
     genesisFile = sources[.genesis]?.text
     logs = try LogSettings(sources)
     limits = try LimitSettings(sources)
@@ -139,9 +134,24 @@ struct NodeSettings {
     try checkExposure()
   }
 
-  /// The secrets that encrypt stored values. Without a cluster secret (loopback only), they offer no protection.
+  /// The secrets that encrypt stored values. Without a cluster secret, they offer no protection.
   var encryptionSecrets: [[UInt8]] {
     clusterSecrets.isEmpty ? [Array("castle: no cluster secret".utf8)] : clusterSecrets
+  }
+
+  /// Why the cluster secret may not protect the peers and the stored credentials, or `nil` if it does.
+  var secretFlaw: String? {
+    guard clusterSecrets.isEmpty else { return secrets.current.flaw ?? secrets.next.flaw }
+    let isBehindProxy = !trustedProxies.isEmpty || publicURL?.isLoopback == false
+    return isOnLoopback && !isBehindProxy
+      ? nil : "other machines can reach this node, but cluster-secret-file is not set"
+  }
+
+  /// The flaw of a cluster that already depends on its secret, with the remedy.
+  var secretFault: String? {
+    secretFlaw.map {
+      "\($0); rotate the cluster secret with next-secret-file and 'exctl key reseal'"
+    }
   }
 
   /// The explicitly given settings, for display to operators. Secrets appear only as file names.
@@ -191,9 +201,11 @@ struct NodeSettings {
     }
   }
 
-  private static func secrets(in file: SettingValue, what: String) throws(SettingError) -> [[UInt8]]
+  private static func secret(in file: SettingValue?, what: String) throws(SettingError)
+    -> SecretForms
   {
-    try file.reading { path throws(SettingError) in try SmallFile.readSecret(path, what: what) }
+    try file?.reading { path throws(SettingError) in try SmallFile.readSecret(path, what: what) }
+      ?? SecretForms()
   }
 
   private static func adminToken(_ sources: SettingSources) throws(SettingError) -> [UInt8] {

@@ -21,15 +21,25 @@ enum SmallFile {
     try decoded(try read(path, what: what), path, what)
   }
 
-  /// Reads a token of 16 to 1024 bytes: the trimmed first line of a file that only its owner can
-  /// read.
+  /// Reads a token of 16 to 1024 bytes: the only line of a private file, trimmed.
   static func readToken(_ path: String, what: String) throws(SettingError) -> [UInt8] {
-    try checked([Array(readPrivateText(path, what: what).firstNonBlankLine.utf8)], path, what)[0]
+    let text = try readPrivateText(path, what: what)
+    if let flaw = text.secretFlaw {
+      throw SettingError(
+        "the \(what) \(path) \(flaw); it must contain only the token, as from 'openssl rand -hex 32'"
+      )
+    }
+    return try checked([Array(text.firstNonBlankLine.utf8)], path, what)[0]
   }
 
-  /// Reads a cluster secret of 16 to 1024 bytes, which may be binary. Returns its one or two `SecretForms`.
-  static func readSecret(_ path: String, what: String) throws(SettingError) -> [[UInt8]] {
-    try checked(SecretForms.all(in: readPrivate(path, what: what)), path, what)
+  /// Reads a cluster secret of 16 to 1024 bytes, which may be binary.
+  static func readSecret(_ path: String, what: String) throws(SettingError) -> SecretForms {
+    var secret = SecretForms(file: try readPrivate(path, what: what))
+    secret.all = try checked(secret.all, path, what)
+    secret.flaw = secret.flaw.map {
+      "the \(what) \(path) \($0), and only its first line is the secret"
+    }
+    return secret
   }
 
   /// Returns the secrets of valid length, or throws if there are none.

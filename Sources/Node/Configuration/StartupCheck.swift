@@ -45,11 +45,12 @@ struct StartupCheck {
     check(.tlsCertificate) { _ = try certificate() }
     if let path = settings.logs.accessLog { check(.accessLog) { try Self.checkAccessLog(path) } }
     // The genesis is used only for a new directory. A partial file may leave the directory to the command line.
-    var needsGenesis = settings.genesisFile != nil
+    var isNew: Bool?
     if settings.sources[.dataDirectory] != nil {
-      check(.dataDirectory) { needsGenesis = try checkDataDirectory() }
+      check(.dataDirectory) { isNew = try checkDataDirectory() }
     }
-    if needsGenesis {
+    if isNew == true { check(.clusterSecretFile, checkNewSecret) }
+    if isNew ?? (settings.genesisFile != nil) {
       check(.genesis) { _ = try ClusterGenesis.forNewDirectory(settings) { _ in } }
     }
     check(.historyArchive) { _ = try settings.history.archiveBucket() }
@@ -64,6 +65,15 @@ struct StartupCheck {
       + listeners.filter { !$0.isLocal }.map {
         "--\($0.setting.rawValue) \($0.address): this machine has no such address, so the node cannot listen there"
       }
+  }
+
+  /// Rejects a new cluster with a flawed secret. A node that joins a cluster must have that cluster's secret.
+  private func checkNewSecret() throws {
+    guard settings.mayBootstrap, let flaw = settings.secretFlaw else { return }
+    throw SettingError(
+      "\(flaw); a new cluster needs a file that contains only its secret, as from 'openssl rand -hex 32' "
+        + "(to join a running cluster instead, use --cluster-state existing)",
+      related: [.clusterSecretFile, .clusterState])
   }
 
   private func certificate() throws -> CertificateChoice? {

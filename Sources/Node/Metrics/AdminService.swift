@@ -161,7 +161,7 @@ final class AdminService: HTTPService {
     var replica = shared.status.withLock { $0 }
     replica.lag.staleness += shared.contact.statusAge
     if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
-    replica.faults += problems.storeFaults + problems.clientFaults
+    replica.faults += problems.storeFaults + problems.clientFaults + problems.accessFaults
     return replica
   }
 
@@ -175,6 +175,7 @@ final class AdminService: HTTPService {
     let clock = shared.status.withLock { $0.clock }
     problems.clientFaults =
       [shared.bans.fault(at: shared.clusterTime), clock.fault].compactMap { $0 }
+    problems.accessFaults = [facts.settings.secretFault].compactMap { $0 }
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
       + facts.settings.web.branding.ignoredErrors + peers.nameWarnings

@@ -123,6 +123,7 @@ extension AdminService {
       settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
     case .untrustedProxy: shared.bans.warning != nil
     case .allProxiesTrusted: proxies.withLock { $0.includesEveryone }
+    case .weakSecret: settings.secretFlaw != nil
     case .noScreening: settings.services.screening == nil
     case .noMail: settings.mail == nil
     case .mailFailing: shared.isMailFailing.load(ordering: .relaxed)

@@ -59,6 +59,14 @@ public struct PlainText: Sendable {
     lines.lazy.map { Self.trimmed($0) }.first { !$0.isEmpty } ?? ""
   }
 
+  /// Why the first non-blank line of a token or secret file may be a comment, or `nil` if it is the only one.
+  public var secretFlaw: String? {
+    if firstNonBlankLine.hasPrefix("#") || firstNonBlankLine.hasPrefix("-----") {
+      return "starts with a comment"
+    }
+    return lines.count { !Self.trimmed($0).isEmpty } > 1 ? "has more than one line" : nil
+  }
+
   // MARK: Whitespace
 
   /// Returns whether a character is invisible: Unicode whitespace or a format character.
