@@ -38,6 +38,11 @@ need_postfix() {
     die "cannot unpack Debian's postfix package; see $tools/postfix.log"
 }
 
+# Unpacks nginx, of which the tests of proxies start private instances (Tests/Cluster/test_proxies.py).
+need_nginx() {
+  [[ -x $tools/nginx/usr/sbin/nginx ]] || unpack nginx nginx || die "cannot unpack Debian's nginx package; see $tools/nginx.log"
+}
+
 # Installs Chromium and the JavaScript checkers for the tests of the web pages.
 need_browser() {
   need_packages chromium-headless-shell eslint nodejs node-typescript

@@ -65,12 +65,15 @@ struct NodePorts {
     let addresses = AddressConnections(connectionLimits(settings), watch: shared.bans)
     let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
+    let proxyWatch = ProxyWatch(log: shared.log) {
+      shared.catalog.withLock { $0.behaviour } <= Behaviour.minimum
+    }
     let admin = AdminService(
       api: api, secrets: secrets, files: files, shared: shared, queues: queues,
       facts: NodeInfo(
         settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
-      certificate: certificate)
+      certificate: certificate, proxyWatch: proxyWatch)
     let httpCertificate = settings.tls == nil ? nil : certificate
     // Bind the admin port first, so that readiness can be checked once the client port is open.
     let adminServer = try bind("admin", settings.adminListen) {
@@ -78,13 +81,14 @@ struct NodePorts {
         $0, group: group, loops: loops, connectionsMax: connections,
         options: HTTPServer.Options(
           service: admin, site: WebSite(settings.web, for: .operators, settings.adminLogin),
-          certificate: httpCertificate, proxies: { addresses.proxies }))
+          certificate: httpCertificate, proxies: { addresses.proxies }, proxyWatch: proxyWatch))
     }
     let options = HTTPServer.Options(
       service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
-      certificate: httpCertificate, proxies: { addresses.proxies })
+      certificate: httpCertificate, proxies: { addresses.proxies }, proxyWatch: proxyWatch)
     let fix = FIXServer.Options(
-      client: client, shared: shared, addresses: addresses, certificate: certificate,
+      client: client, shared: shared, addresses: addresses, proxyWatch: proxyWatch,
+      certificate: certificate,
       connectionsMax: connections)
     let fixServers = try openFIX(settings, fix, group: group, loops: loops)
     let listeners = [settings.clientListen, settings.sharedListen].compactMap { $0 }

@@ -54,7 +54,7 @@ public struct NodeStatusReport: Hashable, Sendable {
     case plainHTTP = 0
     case loopbackOnly, certificateExpired, noTrustedProxy, untrustedProxy, allProxiesTrusted
     case noMail, mailFailing, backupDamaged, noScreening, mailDeferred, mailQuotaExhausted
-    case certificateRefused, certificateExpiring, weakSecret
+    case certificateRefused, certificateExpiring, weakSecret, flawedProxy, unstatedProxyProtocol
   }
 
   public init() {}

@@ -17,7 +17,7 @@ HOME, ABROAD = "203.0.113.7", "198.51.100.1"
 class Holder(Customer):
     """Signs with a private key, by openssl, and comes from `address` as the balancer has it."""
 
-    def __init__(self, cluster, made, file, address=None):
+    def __init__(self, cluster, made, file, address=ABROAD):
         super().__init__(cluster, "", made["apiKey"], None, made["accountId"])
         self.file, self.address = file, address
 
@@ -32,9 +32,7 @@ class Holder(Customer):
         return f"{query}&signature={urllib.parse.quote(base64.b64encode(raw), safe='')}"
 
     def send_signed(self, method, path, query, node=0, in_body=False, timeout=15):
-        headers = {"X-MBX-APIKEY": self.key}
-        if self.address:
-            headers["X-Forwarded-For"] = self.address
+        headers = {"X-MBX-APIKEY": self.key, "X-Forwarded-For": self.address}
         port = self.cluster.client_ports[node]
         status, _, parsed = exchange(port, method, f"{path}?{query}", headers=headers)
         if status != 200:
@@ -99,7 +97,7 @@ def test_a_key_serves_its_addresses_until_it_ends(venue):
     rights = Holder(venue, made, private, HOME).get("/sapi/v1/account/apiRestrictions")
     assert rights["ipRestrict"] and rights["tradingAuthorityExpirationTime"] == made["until"] // 1000
     # What stands before the balancer's own word is the client's.
-    for address in [None, ABROAD, f"{HOME}, {ABROAD}"]:
+    for address in [ABROAD, f"{HOME}, {ABROAD}"]:
         with pytest.raises(Refused) as error:
             Holder(venue, made, private, address).get("/api/v3/account")
         assert error.value.code == -2015

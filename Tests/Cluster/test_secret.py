@@ -160,10 +160,10 @@ def test_a_cluster_with_a_doubtful_secret_replaces_a_node_and_is_unhealthy_until
         for node in range(3):
             restart(cluster, node)
         assert "has more than one line" in refused(cluster, "health")
-        assert "may be a comment" in exctl(cluster, "checklist")[1]
+        until(30, "the checklist is silent", lambda: "may be a comment" in exctl(cluster, "checklist")[1], pause=0.3)
         cluster.kill(2)
         cluster.start(cluster.grow(), **{"--cluster-state": "existing"})
-        ok(cluster, "member", "replace", "3", "4")
+        ok(cluster, "member", "replace", "3", "--with", "4")
         new = new_secret(cluster)
         for flag in ("--next-secret-file", "--cluster-secret-file"):
             for node in cluster.alive():

@@ -278,8 +278,9 @@ enum ParserFuzz {
       try require(ProxyHeader(Array(input[..<(length - 1)])) == .incomplete, "half a header")
     }
     let forwarded = String(decoding: input, as: UTF8.self)
-    let sender = FuzzVenue.proxies.sender(
-      behind: ClientAddress("127.0.0.1"), forwarded: [forwarded])
+    let sender = FuzzVenue.proxies.origin(
+      on: .client, peer: ClientAddress("127.0.0.1"), announced: nil, forwarded: [forwarded]
+    ).client
     try require(sender.ip != nil, "a sender without an address")
   }
 

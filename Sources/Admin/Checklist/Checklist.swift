@@ -118,6 +118,15 @@ struct Checklist {
       add(
         .danger, .proxies,
         "An untrusted proxy sends requests to \(nodes); one customer can get all banned.", proxies)
+    case .flawedProxy:
+      add(
+        .danger, .proxies, "A trusted proxy of \(nodes) does not forward its clients' addresses.",
+        "Follow the fault in `exctl health`.")
+    case .unstatedProxyProtocol:
+      add(
+        .danger, .proxies,
+        "A proxy sends the PROXY protocol to a port of \(nodes) that does not expect it.",
+        "Name that port in `proxy-protocol-ports`, and reload the nodes.")
     case .allProxiesTrusted:
       add(
         .danger, .proxies,

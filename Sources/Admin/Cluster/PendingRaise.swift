@@ -55,6 +55,10 @@ public struct PendingRaise: Sendable {
     guard report.newestBehaviour >= version else {
       return obstacles.append("node \(id), which runs an earlier release (upgrade it)")
     }
+    if report.gaps.contains(.unstatedProxyProtocol) {
+      obstacles.append(
+        "node \(id), whose proxy sends the PROXY protocol (name the port in proxy-protocol-ports)")
+    }
     guard member.standing == .voter else { return }
     let runTime = min(report.release.runTime, Self.rollbackPeriod)
     secondsLeft = max(secondsLeft, Self.rollbackPeriod - runTime)

@@ -64,7 +64,7 @@ public struct AdminAPI: Sendable {
       guard let authenticator, let token = bearer.flatMap({ SessionToken($0) }) else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))
       }
-      guard token.admits(request.address.ip) else {
+      guard token.admits(request.address.confirmedIP) else {
         return .exchange(
           .respond(
             Self.unauthorized("this address is not in the token's IP allowlist", code: "address")))

@@ -129,7 +129,7 @@ struct RequestPipeline: Sendable {
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog
   ) throws(APIError) -> Caller? {
     guard let key = try key(call, catalog) else { return nil }
-    guard key.info.isActive(at: call.parameters.now), key.info.allows(address.ip),
+    guard key.info.isActive(at: call.parameters.now), key.info.allows(address.confirmedIP),
       let account = catalog.directory.account(key.info.account)
     else { throw .keyRejected }
     if call.operation.security == .trade {

@@ -295,7 +295,8 @@ public final class FIXSession {
   static func isValid(
     _ id: KeyID, from address: ClientAddress, _ catalog: Catalog, at time: Int64
   ) -> Bool {
-    catalog.directory.credential(id).map { $0.isActive(at: time) && $0.allows(address.ip) } ?? false
+    catalog.directory.credential(id).map { $0.isActive(at: time) && $0.allows(address.confirmedIP) }
+      ?? false
   }
 
   // MARK: Sending

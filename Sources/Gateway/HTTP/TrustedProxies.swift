@@ -2,14 +2,35 @@
 //
 // Invariant: a client cannot spoof its address. Forwarding headers are honoured only from trusted
 // addresses, and are read from right to left.
-// Not here: accepting connections (Node).
+// Not here: accepting connections, and remembering flaws (Node's ProxyWatch).
 
 import Support
 import Wire
 
 /// The address ranges of trusted proxies.
-public struct TrustedProxies: Sendable {
+public struct TrustedProxies: Equatable, Sendable {
+  /// A kind of port.
+  public enum Port: String, CaseIterable, Sendable {
+    case client, admin, fix
+  }
+
+  /// How a proxy has failed to name a client.
+  public enum Flaw: Sendable {
+    case noHeader, noProtocol, unstatedProtocol
+  }
+
+  /// What the proxies say about the sender of a request.
+  public struct Origin: Sendable {
+    public var client: ClientAddress
+    /// The proxies on whose word `client` rests.
+    public var proxies: [ClientAddress] = []
+    public var flaw: (proxy: ClientAddress, kind: Flaw)?
+  }
+
   private let ranges: [AddressRange]
+  /// The ports on which proxies use the PROXY protocol. Otherwise they use X-Forwarded-For on the client port, and
+  /// forward no address on the others.
+  public var protocolPorts: Set<Port> = [.fix]
 
   /// Creates an empty set.
   public init() { ranges = [] }
@@ -34,16 +55,30 @@ public struct TrustedProxies: Sendable {
     return ranges.contains { $0.contains(ip) }
   }
 
-  /// Returns the client: the last untrusted address in `forwarded` (the X-Forwarded-For values, in
-  /// order). At a malformed entry, returns the last valid address examined.
-  public func sender(behind address: ClientAddress, forwarded: [String]) -> ClientAddress {
-    var sender = address
-    let hops = forwarded.flatMap { $0.split(separator: ",") }
-    for hop in hops.reversed() where contains(sender) {
-      guard let ip = Self.address(PlainText.trimmed(hop)) else { return sender }
-      sender = ClientAddress(ip)
+  /// Returns the origin of a request from the trusted proxy `peer`.
+  ///
+  /// - Parameters:
+  ///   - announced: the source in the connection's PROXY header.
+  ///   - forwarded: the X-Forwarded-For values, in order. The client is the last untrusted address in them.
+  public func origin(
+    on port: Port, peer: ClientAddress, announced: ClientAddress?, forwarded: [String]
+  ) -> Origin {
+    var origin = Origin(client: announced ?? peer, proxies: announced == nil ? [] : [peer])
+    if protocolPorts.contains(port) != (announced != nil) {
+      origin.flaw = (peer, announced == nil ? .noProtocol : .unstatedProtocol)
+      if announced == nil { return origin }
     }
-    return sender
+    guard port == .client else { return origin }
+    for hop in forwarded.flatMap({ $0.split(separator: ",") }).reversed() {
+      guard contains(origin.client), let ip = Self.address(PlainText.trimmed(hop)) else { break }
+      origin.proxies.append(origin.client)
+      origin.client = ClientAddress(ip)
+    }
+    guard contains(origin.client) else { return origin }
+    // A proxy that names itself has forwarded a request of its own machine.
+    if !origin.proxies.contains(origin.client) { origin.flaw = (origin.client, .noHeader) }
+    origin.client.isConfirmed = false
+    return origin
   }
 
   /// Parses an address, ignoring the port that some proxies append.
@@ -51,76 +86,5 @@ public struct TrustedProxies: Sendable {
     if let ip = IPAddress(text) { return ip }
     if text.hasPrefix("["), text.hasSuffix("]") { return IPAddress(text.dropFirst().dropLast()) }
     return NodeAddress(text).flatMap { IPAddress($0.host) }
-  }
-}
-
-/// The result of parsing a PROXY protocol header (version 1 or 2) at the start of a connection.
-public enum ProxyHeader: Equatable, Sendable {
-  /// The connection has no header.
-  case absent
-  /// More bytes are needed.
-  case incomplete
-  case malformed
-  /// A header of `length` bytes. `source` is `nil` for the proxy's own connections, such as health
-  /// checks.
-  case present(length: Int, source: IPAddress?)
-
-  private static let mark: [UInt8] = [
-    0x0D, 0x0A, 0x0D, 0x0A, 0x00, 0x0D, 0x0A, 0x51, 0x55, 0x49, 0x54, 0x0A,
-  ]
-  private static let word = Array("PROXY ".utf8)
-  private static let lineMax = 107
-  /// Addresses need 36 bytes, and proxies may add extension fields.
-  private static let payloadMax = 4096
-  /// The maximum size of a header.
-  public static let bytesMax = 16 + payloadMax
-
-  /// Reads the first bytes of a connection.
-  public init(_ bytes: [UInt8]) {
-    if bytes.isEmpty {
-      self = .incomplete
-    } else if bytes.starts(with: Self.mark) {
-      self = Self.binary(bytes)
-    } else if bytes.starts(with: Self.word) {
-      self = Self.line(bytes)
-    } else {
-      let isPrefix = Self.mark.starts(with: bytes) || Self.word.starts(with: bytes)
-      self = isPrefix ? .incomplete : .absent
-    }
-  }
-
-  private static func binary(_ bytes: [UInt8]) -> ProxyHeader {
-    guard bytes.count >= 16 else { return .incomplete }
-    let size = Int(bytes[14]) << 8 | Int(bytes[15])
-    guard bytes[12] >> 4 == 2, bytes[12] & 15 <= 1, size <= payloadMax else { return .malformed }
-    guard bytes.count >= 16 + size else { return .incomplete }
-    func source(_ count: Int) -> UInt128 {
-      bytes[16..<16 + count].reduce(0) { $0 << 8 | UInt128($1) }
-    }
-    let isForOther = bytes[12] & 15 == 1
-    switch bytes[13] >> 4 {
-    case 1 where isForOther:
-      guard size >= 12 else { return .malformed }
-      return .present(length: 16 + size, source: IPAddress(bits: 0xFFFF << 32 | source(4)))
-    case 2 where isForOther:
-      guard size >= 36 else { return .malformed }
-      return .present(length: 16 + size, source: IPAddress(bits: source(16)))
-    default: return .present(length: 16 + size, source: nil)
-    }
-  }
-
-  private static func line(_ bytes: [UInt8]) -> ProxyHeader {
-    guard let end = bytes.prefix(lineMax).firstIndex(of: 0x0A) else {
-      return bytes.count < lineMax ? .incomplete : .malformed
-    }
-    let words = String(decoding: bytes[..<end], as: UTF8.self).split {
-      $0 == " " || $0 == "\r\n" || $0 == "\r"
-    }
-    guard words.count >= 2 else { return .malformed }
-    if words[1] == "UNKNOWN" { return .present(length: end + 1, source: nil) }
-    guard words.count == 6, words[1] == "TCP4" || words[1] == "TCP6",
-      let source = IPAddress(words[2])
-    else { return .malformed }
-    return .present(length: end + 1, source: source)
   }
 }

@@ -13,6 +13,11 @@ public struct ClientAddress: Hashable, Sendable {
   /// The key under which the client is rate limited: the IPv4 address, the IPv6 prefix as
   /// `xxxx:xxxx:xxxx:xxxx::/64`, or else the original text.
   public let group: String
+  /// Whether the address is known to be the client's, and not a proxy's or the client's own claim.
+  public var isConfirmed = true
+
+  /// The address to compare with an allowlist; `nil` matches none.
+  public var confirmedIP: IPAddress? { isConfirmed ? ip : nil }
 
   public init(_ text: String) {
     ip = IPAddress(text)

@@ -79,6 +79,7 @@ extension NodeSettings {
     case .historyDays: String(history.days)
     case .historyArchiveSize: history.archive == nil ? nil : String(history.archivedBytesMin >> 20)
     case .web: "on"
+    case .proxyProtocolPorts: trustedProxies.isEmpty ? nil : "fix"
     case .tlsPorts: certificate == nil ? nil : "all"
     case .passkeyDomain: web.passkeys.customers?.id
     case .adminPasskeyDomain: web.passkeys.operators.id

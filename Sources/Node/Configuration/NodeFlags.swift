@@ -253,18 +253,23 @@ struct LimitFlags: ParsableArguments {
   var streamMessagesPerSecond: String?
   @Option(
     help: """
-      Addresses or CIDR ranges of load balancers, such as 10.0.0.0/8,192.168.1.7. They may report \
-      a client's address with the PROXY protocol on the client, admin and FIX ports, or with \
-      X-Forwarded-For on the client port (default: none).
+      Addresses or CIDR ranges of load balancers, such as 10.0.0.0/8,192.168.1.7. They must report \
+      each client's address (default: none).
       """)
   var trustedProxies: String?
+  @Option(
+    help: """
+      The ports to which the trusted proxies send the PROXY protocol: a list of client, admin and fix, or none. \
+      Otherwise they send X-Forwarded-For to the client port (default: fix).
+      """)
+  var proxyProtocolPorts: String?
 
   var values: [(SettingName, String?)] {
     [
       (.requestWeight, requestWeightPerMinute), (.rawRequests, rawRequests),
       (.connectionAttempts, connectionAttempts), (.connections, connectionsPerAddress),
       (.streamConnections, streamConnections), (.streamMessages, streamMessagesPerSecond),
-      (.trustedProxies, trustedProxies),
+      (.trustedProxies, trustedProxies), (.proxyProtocolPorts, proxyProtocolPorts),
     ]
   }
 }

@@ -310,11 +310,21 @@ struct NodeSettings {
   private static func trustedProxies(
     _ sources: SettingSources
   ) throws(SettingError) -> TrustedProxies {
-    guard let value = sources[.trustedProxies] else { return TrustedProxies() }
-    guard let proxies = TrustedProxies(value.text) else {
+    guard let value = sources[.trustedProxies] else {
+      try sources.reject([.proxyProtocolPorts], without: .trustedProxies)
+      return TrustedProxies()
+    }
+    guard var proxies = TrustedProxies(value.text) else {
       throw value.invalid(
         "'\(value.text)' is not a list of addresses or ranges such as 10.0.0.0/8")
     }
+    guard let ports = sources[.proxyProtocolPorts] else { return proxies }
+    let names = ports.text.lowercased().split { $0 == "," || $0 == ";" || $0.isWhitespace }
+    let named = names.compactMap { TrustedProxies.Port(rawValue: String($0)) }
+    guard named.count == names.count || names == ["none"] else {
+      throw ports.invalid("'\(ports.text)' is not a list of client, admin and fix, or none")
+    }
+    proxies.protocolPorts = Set(named)
     return proxies
   }
 

@@ -42,6 +42,7 @@ enum SettingName: String, CaseIterable {
   case historyArchive = "history-archive"
   case historyArchiveSize = "history-archive-mib"
   case trustedProxies = "trusted-proxies"
+  case proxyProtocolPorts = "proxy-protocol-ports"
   case sharedListen = "shared-listen"
   case fixListen = "fix-listen"
   case fixMarketListen = "fix-market-listen"
@@ -98,7 +99,8 @@ enum SettingName: String, CaseIterable {
   static let reloaded: Set<SettingName> = [
     .adminTokenFile, .accessLog, .logFormat, .logLevel, .slow, .requestWeight, .rawRequests,
     .connectionAttempts, .connections,
-    .streamConnections, .streamMessages, .trustedProxies, .fixMessages, .fixDropCopyMessages,
+    .streamConnections, .streamMessages, .trustedProxies, .proxyProtocolPorts, .fixMessages,
+    .fixDropCopyMessages,
     .fixMarketMessages, .fixConnections, .fixMarketConnections, .fixLogons, .fixMarketLogons,
     .fixMarketStreams,
   ]
@@ -111,7 +113,9 @@ enum SettingName: String, CaseIterable {
 
   /// The quotes and comments of the value. In a list, a comment after `;` could hide further items.
   var syntax: SettingLine.Syntax {
-    let lists: [Self] = [.peers, .trustedProxies, .networkNames, .nodeURLs, .tlsPorts]
+    let lists: [Self] = [
+      .peers, .trustedProxies, .proxyProtocolPorts, .networkNames, .nodeURLs, .tlsPorts,
+    ]
     return isPath ? .literal : lists.contains(self) ? .list : .text
   }
 

@@ -33,6 +33,7 @@ final class AdminService: HTTPService {
   private let api: Mutex<AdminAPI>
   private let explicitSettings: Mutex<[NodeSetting]>
   let proxies: Mutex<TrustedProxies>
+  let proxyWatch: ProxyWatch
   private let secrets: SecretBox
   private let state: StateStore
   let release: ReleaseClock
@@ -49,8 +50,10 @@ final class AdminService: HTTPService {
 
   init(
     api: AdminAPI, secrets: SecretBox, files: NodeFiles, shared: NodeShared, queues: NodeQueues,
-    facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
+    facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?,
+    proxyWatch: ProxyWatch
   ) {
+    self.proxyWatch = proxyWatch
     self.api = Mutex(api)
     explicitSettings = Mutex(facts.settings.explicitSettings)
     proxies = Mutex(facts.settings.trustedProxies)
@@ -68,7 +71,10 @@ final class AdminService: HTTPService {
   /// Applies reloaded settings: the admin token and the values shown to operators.
   func apply(_ settings: NodeSettings) {
     explicitSettings.withLock { $0 = settings.explicitSettings }
-    proxies.withLock { $0 = settings.trustedProxies }
+    proxies.withLock { proxies in
+      if proxies != settings.trustedProxies { proxyWatch.reset() }
+      proxies = settings.trustedProxies
+    }
     api.withLock { api in
       guard var new = AdminAPI(token: settings.adminToken) else { return }
       (new.authenticator, new.vault) = (api.authenticator, api.vault)
@@ -175,7 +181,7 @@ final class AdminService: HTTPService {
     let clock = shared.status.withLock { $0.clock }
     problems.clientFaults =
       [shared.bans.fault(at: shared.clusterTime), clock.fault].compactMap { $0 }
-    problems.accessFaults = [facts.settings.secretFault].compactMap { $0 }
+    problems.accessFaults = [facts.settings.secretFault, proxyWatch.fault].compactMap { $0 }
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
       + facts.settings.web.branding.ignoredErrors + peers.nameWarnings

@@ -123,6 +123,8 @@ extension AdminService {
       settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
     case .untrustedProxy: shared.bans.warning != nil
     case .allProxiesTrusted: proxies.withLock { $0.includesEveryone }
+    case .flawedProxy: proxyWatch.fault != nil
+    case .unstatedProxyProtocol: proxyWatch.hasUnstatedProtocol
     case .weakSecret: settings.secretFlaw != nil
     case .noScreening: settings.services.screening == nil
     case .noMail: settings.mail == nil

@@ -31,7 +31,7 @@ struct HealthCommand: ParsableCommand {
       Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable. Also exits \
       with 1 if the nodes belong to different exchanges, or if a node has met another copy of its exchange, \
       has found damage in its data, its history archive or its funds, has a weak cluster secret, \
-      or has banned a proxy with all its customers, \
+      has a trusted proxy that hides its clients, or has banned a proxy with all its customers, \
       or if the exchange's time is ahead of the clocks or no majority of them has confirmed it. \
       Warnings do not change the exit code.
       """)

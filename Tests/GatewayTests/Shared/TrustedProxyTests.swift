@@ -22,9 +22,13 @@ import Wire
   ) throws {
     let proxies = try #require(TrustedProxies("10.0.0.0/8, ::1,"))
     #expect(
-      proxies.sender(behind: ClientAddress(peer), forwarded: forwarded) == ClientAddress(sender))
+      proxies.origin(on: .client, peer: ClientAddress(peer), announced: nil, forwarded: forwarded)
+        .client.ip
+        == ClientAddress(sender).ip)
     #expect(
-      TrustedProxies().sender(behind: ClientAddress(peer), forwarded: forwarded)
+      TrustedProxies().origin(
+        on: .client, peer: ClientAddress(peer), announced: nil, forwarded: forwarded
+      ).client
         == ClientAddress(peer))
   }
 

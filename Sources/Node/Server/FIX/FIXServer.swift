@@ -20,6 +20,7 @@ struct FIXServer {
     var client: ClientService
     var shared: NodeShared
     var addresses: AddressConnections
+    var proxyWatch: ProxyWatch
     /// The source of the port's TLS certificate; `nil` disables TLS.
     var certificate: CertificateReloader?
     /// The file descriptors available for clients of all ports.
@@ -65,13 +66,19 @@ struct FIXServer {
       port, from: address, client: options.client, shared: options.shared, loop: loop)
     let pipeline = channel.pipeline.syncOperations
     if permit.isFromProxy {
+      func name(_ announced: ClientAddress?, in session: FIXSession) -> Bool {
+        let origin = options.addresses.proxies.origin(
+          on: .fix, peer: address, announced: announced, forwarded: [])
+        session.address = options.proxyWatch.client(of: origin, on: .fix, path: nil)
+        if permit.attribute(to: session.address), admit() { return true }
+        loop.metrics.connectionsRefused.add()
+        return false
+      }
+      let session = connection.session
+      // A header without a source leaves the proxy's own address.
+      session.address.isConfirmed = false
       try pipeline.addHandler(
-        ProxyGate { [session = connection.session] client in
-          session.address = client
-          if permit.attribute(to: client), admit() { return true }
-          loop.metrics.connectionsRefused.add()
-          return false
-        })
+        ProxyGate({ name($0, in: session) }, onAbsent: { name(nil, in: session) }))
     }
     if let certificate = options.certificate {
       let refusal = { FIXOutput.logout("This port requires TLS.", at: SystemClock.wall()) }

@@ -87,11 +87,6 @@ final class ConnectionPermit: Sendable {
     return !proxies.isEmpty && proxies.contains(client)
   }
 
-  /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
-  func sender(forwarded: [String]) -> ClientAddress {
-    all.proxies.sender(behind: client, forwarded: forwarded)
-  }
-
   /// Reports a request with X-Forwarded-For on a connection that is not from a trusted proxy.
   func noteUntrustedForward() { all.watch?.noteForwarded(by: client) }
 

@@ -132,7 +132,7 @@ final class ClientService: HTTPService {
   ) -> (account: AccountID, permit: UserDataPermit)? {
     let catalog = shared.catalog.withLock { $0 }
     guard let decoded = ListenKey(listenKey, secrets),
-      let key = catalog.directory.credential(decoded.key), key.allows(address.ip)
+      let key = catalog.directory.credential(decoded.key), key.allows(address.confirmedIP)
     else { return nil }
     let permit = UserDataPermit(.listenKey(listenKey), key: key.id, end: decoded.end)
     return permit.isValid(catalog, at: shared.clusterTime) ? (key.account, permit) : nil

@@ -75,8 +75,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var parked = CircularBuffer<Input>()
   /// Counts this connection towards its address's limit; `nil` on the admin port.
   private let permit: ConnectionPermit?
-  /// The client's address.
-  var address = ClientAddress("")
+  var peer = ConnectionPeer()
   private var mayBeProxy = true
   private var unflushedBytes = 0
   private var isReadPending = false
@@ -104,7 +103,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
-    address = ClientAddress(context.remoteAddress?.ipAddress ?? "")
+    peer.address = ClientAddress(context.remoteAddress?.ipAddress ?? "")
     meter.attach(context.channel, owner: self)
     loop.add(self)
   }
@@ -235,14 +234,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     reading = .body(head, [])
   }
 
-  /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
-  private func sender(_ headers: HTTPHeaders) -> ClientAddress {
-    guard let permit else { return address }
-    if permit.isFromProxy { return permit.sender(forwarded: headers["x-forwarded-for"]) }
+  /// Returns a request's client address, which a trusted proxy may have forwarded.
+  private func sender(_ headers: HTTPHeaders, path: String) -> ClientAddress {
+    if let client = peer.client(headers, path: path) { return client }
+    guard let permit else { return peer.address }
     // A proxy adds the header to every request, so other connections are spared the search after their first.
     mayBeProxy = mayBeProxy && headers.contains(name: "x-forwarded-for")
     if mayBeProxy { permit.noteUntrustedForward() }
-    return address
+    return peer.address
   }
 
   private func add(_ buffer: ByteBuffer) {
@@ -259,7 +258,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     requestStart = nil
     let headers = head.headers
     let (path, query) = HTTPHeadCheck.split(target: head.uri)
-    let sender = sender(headers)
+    let sender = sender(headers, path: path)
     var rejection: Response?
     // Any request may be an upgrade, because clients reuse idle connections for WebSockets.
     if headers.contains(name: "upgrade"), slots.isEmpty, let upgradeContext, let permit {
@@ -272,6 +271,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       case .rejected(let response): rejection = response
       case nil: break
       }
+    } else if upgradeContext != nil, !headers.contains(name: "upgrade") {
+      rejection = WebSocketUpgrade.missingUpgrade(path: path)
     }
     // After a non-standard upgrade offer the decoder's state is unknown, so close the connection.
     let isDecoderUsable = !headers.contains(name: "upgrade") || HTTPHeadCheck.stopsDecoder(head)
@@ -326,7 +327,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   func sender(of number: UInt64) -> QuerySender? {
     guard permit != nil else { return nil }
-    let client = isPending(number) ? slots[offset: Int(number - firstSlot)].sender : address
+    let client = isPending(number) ? slots[offset: Int(number - firstSlot)].sender : peer.address
     return QuerySender(address: client.group)
   }
 
@@ -391,8 +392,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     // A malformed request has no method or path.
     let record =
       loop.requests.isOn && permit != nil
-      ? AccessRecord(method: "-", path: "-", address: address, apiKey: nil) : nil
-    slots.append(Slot(keepAlive: false, omitBody: false, sender: address, record: record))
+      ? AccessRecord(method: "-", path: "-", address: peer.announced ?? peer.address, apiKey: nil)
+      : nil
+    slots.append(Slot(keepAlive: false, omitBody: false, sender: peer.address, record: record))
     complete(number, HTTPResponse(ServiceResponse.rejection(status)))
     flushIfNeeded()
   }

@@ -24,8 +24,9 @@ struct HTTPServer {
     var site: WebSite?
     /// The source of the port's TLS certificate; `nil` disables TLS.
     var certificate: CertificateReloader?
-    /// Returns the load balancers that may send a PROXY header. A reload can change them.
+    /// Returns the trusted proxies. A reload can change them.
     var proxies: @Sendable () -> TrustedProxies
+    var proxyWatch = ProxyWatch()
 
     fileprivate func isFromProxy(_ channel: any Channel) -> Bool {
       proxies().contains(ClientAddress(channel.remoteAddress?.ipAddress ?? ""))
@@ -123,6 +124,7 @@ struct HTTPServer {
   ) throws {
     let connection = HTTPConnection(
       service: options.service, site: options.site, loop: loop, permit: permit)
+    (connection.peer.port, connection.peer.options) = (permit == nil ? .admin : .client, options)
     let gate = BackpressureGate(connection)
     connection.gate = gate
     let decoder = ByteToMessageHandler(
@@ -131,7 +133,7 @@ struct HTTPServer {
     if permit?.isFromProxy ?? options.isFromProxy(channel) {
       try pipeline.addHandler(
         ProxyGate { [unowned connection] client in
-          connection.address = client
+          connection.peer.announced = client
           if permit?.attribute(to: client) ?? true { return true }
           loop.metrics.connectionsRefused.add()
           return false

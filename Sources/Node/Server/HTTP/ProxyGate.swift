@@ -2,7 +2,7 @@
 // connection and reports the client address.
 //
 // Invariant: installed only for trusted proxies; input without a header passes through unchanged.
-// Not here: parsing the header and deciding trust (Gateway's TrustedProxies).
+// Not here: parsing the header and deciding trust (Gateway's ProxyHeader, TrustedProxies).
 
 import Gateway
 import NIOCore
@@ -14,12 +14,16 @@ final class ProxyGate: ChannelInboundHandler {
 
   /// Receives the client address; returning `false` closes the connection.
   private let onClientAddress: (ClientAddress) -> Bool
+  /// Is called if the connection starts without a header; returning `false` closes it.
+  private let onAbsent: () -> Bool
   /// Bytes buffered until it is clear whether they start with a header.
   private var first = ByteBuffer()
   private var isHeaderDone = false
 
-  init(_ onClientAddress: @escaping (ClientAddress) -> Bool) {
-    self.onClientAddress = onClientAddress
+  init(
+    _ onClientAddress: @escaping (ClientAddress) -> Bool, onAbsent: @escaping () -> Bool = { true }
+  ) {
+    (self.onClientAddress, self.onAbsent) = (onClientAddress, onAbsent)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -29,7 +33,7 @@ final class ProxyGate: ChannelInboundHandler {
     switch ProxyHeader(Array(first.readableBytesView.prefix(ProxyHeader.bytesMax))) {
     case .incomplete: return
     case .malformed: return context.close(promise: nil)
-    case .absent: break
+    case .absent: if !onAbsent() { return context.close(promise: nil) }
     case .present(let length, let source):
       first.moveReaderIndex(forwardBy: length)
       if let source, !onClientAddress(ClientAddress(source)) { return context.close(promise: nil) }

@@ -78,6 +78,19 @@ struct WebSocketUpgrade: Sendable {
     return .accepted(Accepted(session: session, accept: accept, isStale: isStale))
   }
 
+  /// Returns the response to a request without an `Upgrade` header, or `nil` unless its path is a WebSocket endpoint.
+  static func missingUpgrade(path: String) -> Response? {
+    guard path.utf8.starts(with: "/ws".utf8) || path.utf8.starts(with: "/stream".utf8),
+      WebSocketAPISession.serves(path: path) || StreamSession.serves(path: path)
+    else { return nil }
+    var response = Response.error(
+      APIError(
+        426, -1000,
+        "This path needs a WebSocket. A proxy must forward the headers Upgrade and Connection."))
+    response.headers = [("Upgrade", "websocket")]
+    return response
+  }
+
   /// Reads only this parameter, because a list of streams may exceed the limits of `Parameters`.
   private static func requiresLeader(_ query: [UInt8]) throws(APIError) -> Bool? {
     let pair = query.split(separator: UInt8(ascii: "&")).first {
