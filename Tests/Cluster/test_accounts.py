@@ -157,6 +157,8 @@ def test_the_export_has_one_row_per_trade_and_adds_up_to_the_balances(cluster):
         rows = [row for page in pages for row in page]
         assert len(pages) == 2 and sum(bool(row["Sent Amount"] and row["Received Amount"]) for row in rows) == 1800
         for row in rows:
+            # An importer may drop the fee of a row with only one side.
+            assert not row["Fee Amount"] or row["Sent Amount"] and row["Received Amount"], row
             for kind, sign in (("Sent", -1), ("Received", 1), ("Fee", -1)):
                 totals[row[f"{kind} Currency"]] += sign * Decimal(row[f"{kind} Amount"] or 0)
         balances = {name: sum(map(Decimal, both)) for name, both in trader.balances().items()}

@@ -10,7 +10,7 @@ import Support
 public enum StatementFormat: String, CaseIterable, Sendable {
   /// One row per balance change, with opening and closing balances.
   case ledger
-  /// One row per trade or funds movement, in the universal format of Koinly, which other tax tools read too.
+  /// One row per trade or funds movement, in Koinly's universal format.
   case koinly
 
   /// Parses the parameter `format`, in any case. It defaults to `ledger`.
@@ -72,9 +72,10 @@ public enum StatementFormat: String, CaseIterable, Sendable {
       } else {
         return nil
       }
-    } else if [.deposit, .withdrawal, .transfer].contains(line.kind) {
-      if line.withdrawalFee > 0 { fee = text(line.withdrawalFee, line.asset, catalog) }
-    } else {
+    } else if line.kind == .fee {
+      // Importers drop the fee columns of a row that has only one side.
+      label = "cost"
+    } else if ![.deposit, .withdrawal, .transfer].contains(line.kind) {
       return nil
     }
     let (sent, received) = line.amount < 0 ? (own, other) : (other, own)

@@ -27,8 +27,6 @@ public enum Statement {
     public var transaction = ""
     /// The id of the deposit, withdrawal or transfer, or of the order in a prevented match.
     public var reference = ""
-    /// The fee of a withdrawal, which also has a line of its own.
-    public var withdrawalFee: Int64 = 0
   }
 }
 
@@ -120,7 +118,6 @@ struct StatementLines: Sendable {
         (withdrawal.network, withdrawal.address, withdrawal.hashOnChain)
       var fee = line
       (fee.kind, fee.amount, line.amount) = (.fee, 0 - withdrawal.fee, 0 - withdrawal.amount)
-      line.withdrawalFee = withdrawal.fee
       add(line)
       if fee.amount != 0 { add(fee) }
       return

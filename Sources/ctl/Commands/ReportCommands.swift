@@ -34,7 +34,7 @@ struct ReportCommand: ParsableCommand {
       commandName: "statement", abstract: "Print every balance change of an account as CSV.")
     @Argument(help: "The account name or id.") var account: String
     @Option(help: "The number of days to cover, ending now.") var days = 31
-    @Flag(help: "Print one row per trade, in the format of Koinly and other tax tools.")
+    @Flag(help: "Print one row per trade, in Koinly's universal CSV format.")
     var koinly = false
     @OptionGroup var cluster: ClusterOptions
 
