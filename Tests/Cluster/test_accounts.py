@@ -58,14 +58,14 @@ def test_funds_move_within_a_family_once_and_are_listed(cluster):
     (number,) = {transfer(main, 30, node, toEmail="fund-1", clientTranId="a")["tranId"] for node in range(3)}
     assert "different transfer" in rejection(transfer, main, 31, toEmail="fund-1", clientTranId="a").msg
     query = main.sign(TERMS | {"amount": 5, "fromEmail": "fund-1", "toEmail": "fund-2"})
-    assert len({main.send_signed("POST", f"{SUB}/universalTransfer", query)["tranId"] for _ in range(2)}) == 2
+    assert len({main.send_signed("POST", f"{SUB}/universalTransfer", query)["tranId"] for _ in range(2)}) == 1
     query = second.sign({"asset": "usdt", "amount": 4, "clientTranId": "a"})
     (returned,) = {second.send_signed("POST", f"{SUB}/transfer/subToMaster", query, node)["txnId"] for node in range(3)}
-    assert free(main, first, second) == [74, 20, 6]
-    assert main.get("/sapi/v3/sub-account/assets", email="fund-2")["balances"][0]["free"] == 6
+    assert free(main, first, second) == [74, 25, 1]
+    assert main.get("/sapi/v3/sub-account/assets", email="fund-2")["balances"][0]["free"] == 1
     (sent,) = main.get(f"{SUB}/universalTransfer")["result"]
     assert (sent["tranId"], sent["clientTranId"], sent["toEmail"], float(sent["amount"])) == (number, "a", "fund-1", 30)
-    assert [one["from"] for one in main.get(f"{SUB}/sub/transfer/history", toEmail="fund-2")] == ["fund-1"] * 2
+    assert [one["from"] for one in main.get(f"{SUB}/sub/transfer/history", toEmail="fund-2")] == ["fund-1"]
     (own,) = second.get(f"{SUB}/transfer/subUserHistory")
     assert (own["counterParty"], str(own["tranId"])) == ("master", returned)
 
@@ -114,7 +114,8 @@ def test_a_customer_gives_up_dust_and_nothing_more(cluster):
         "BTC": True, "ETH": False}
     assert rejection(close, forfeit="0").body["key"] == "error.closeBalance"
     post(cluster, "withdrawals", account="leaver", asset="ETH", amount="1", id="out")
-    assert rejection(close).body["key"] == "error.closeDust"
+    # More than the number of wrong passwords that end a session.
+    assert [rejection(close).body["key"] for _ in range(7)] == ["error.closeDust"] * 7
     before, seen = fees().get("BTC", 0), owner.send("GET", "remainders")["forfeit"]
     post(cluster, "deposits", account="leaver", asset="USDT", amount="0.33", id="late")
     assert rejection(close, forfeit=seen).body["key"] == "error.closeChanged"
@@ -169,9 +170,9 @@ def test_the_export_has_one_row_per_trade_and_adds_up_to_the_balances(cluster):
 
 def test_absent_products_have_empty_histories(cluster):
     tracker = cluster.customer("tracker")
-    assert tracker.get("/sapi/v1/fiat/orders", transactionType=0, beginTime=1, rows=500)["data"] == []
+    assert tracker.get("/sapi/v1/fiat/payments", transactionType=0, beginTime=1, rows=500)["data"] == []
     assert tracker.get("/sapi/v1/convert/tradeFlow", startTime=1, endTime=2)["list"] == []
-    assert rejection(cluster.public, "/sapi/v1/fiat/orders").status == 401
+    assert rejection(cluster.public, "/sapi/v1/fiat/payments").status == 401
 
 
 @pytest.mark.parametrize("accept, status", [

@@ -2,7 +2,7 @@
 //
 // Identical bytes may be a retry after a lost response, or two equal requests in the same
 // millisecond. Only a client-supplied id distinguishes these cases. Without one, each request is
-// executed, as at Binance, unless the operation is idempotent.
+// executed, as at Binance, unless the operation is idempotent or moves funds.
 // A mass cancel is idempotent only until the next order, so each copy is executed as an attempt (`RequestID.attempt`).
 // Invariant: endpoints not listed here are executed every time.
 // Not here: request ids (Auth/SignedBytes, RequestPipeline+Outcome), returning the stored outcome
@@ -49,12 +49,15 @@ extension Endpoint {
     case .amendOrder: .always
     // A retry must not extend or stop a later countdown.
     case .countdownCancelAll: .always
-    case .withdraw: .ifAnySent(["withdrawOrderId"])
-    case .subAccountTransfer, .transferToMain: .ifAnySent(["clientTranId"])
     // A retry must not undo a later change.
     case .setDiscountSwitch: .always
-    default: .never
+    default: movesFunds ? .always : .never
     }
+  }
+
+  /// Whether the endpoint makes a withdrawal or a transfer. Nobody needs two equal ones in a millisecond.
+  var movesFunds: Bool {
+    self == .withdraw || self == .subAccountTransfer || self == .transferToMain
   }
 }
 

@@ -61,16 +61,12 @@ extension RequestPipeline {
   private static func request(
     _ command: Command, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow, _ key: KeyID
   ) -> Request {
-    let isDeduplicated = call.isDeduplicated
-    var id =
-      isDeduplicated
-      ? bytes.requestID(key: key.value, method: call.operation.method, path: call.operation.name)
-      : Random.withIDBytes(32, RequestID.init(raw:))
+    var id = call.requestID(bytes, key)
     if command.isMassCancel, !call.hasOwnID { id = id.attempt(Random.u64()) }
     let header = CommandHeader(
       requestID: id, key: key, timestamp: window.timestamp, deadline: window.deadline)
     var request = Request(header: header, command: command)
-    request.mayBeRetry = isDeduplicated
+    request.mayBeRetry = call.isDeduplicated
     return request
   }
 

@@ -10,6 +10,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 import Wire
 
 /// A parsed request that has not been validated or authenticated.
@@ -32,6 +33,13 @@ struct Call {
   var isDeduplicated: Bool {
     if case .cookie(_, let bytes) = credential { return bytes != nil }
     return operation.deduplication.isDeduplicated(parameters)
+  }
+
+  /// Returns the id that all retries share, or a random one if the call is not deduplicated.
+  func requestID(_ bytes: SignedBytes, _ key: KeyID) -> RequestID {
+    isDeduplicated
+      ? bytes.requestID(key: key.value, method: operation.method, path: operation.name)
+      : Random.withIDBytes(32, RequestID.init(raw:))
   }
 }
 
@@ -167,6 +175,11 @@ struct RequestPipeline: Sendable {
       ? RequestWindow(from: now) : try RequestWindow(call.parameters)
     let bytes = try Self.proof(call)
     if operation.isStrict { try operation.checkNames(of: call.parameters) }
+    var caller = caller
+    if operation.endpoint.movesFunds {
+      let id = call.requestID(bytes, caller.key.id).words
+      caller.movementID = Hex.encode(id.0) + Hex.encode(id.1)
+    }
     let result: HandlerResult
     do throws(APIError) {
       result = try handler(call.parameters, catalog, caller)

@@ -34,7 +34,7 @@ enum Capital {
     let account = caller.account.id
     var request = PayOut(
       account: account, asset: asset.id, amount: amount, network: network.name, address: address,
-      tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.generate())
+      tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? caller.movementID)
     if let name, name.utf8.count <= CommandCodec.Limit.address { request.clientID = name }
     let pay = request
     return .write(.funds(.payOut(pay)), kind: .withdrawal(pay)) { reply in

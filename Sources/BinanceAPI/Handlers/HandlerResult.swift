@@ -16,6 +16,8 @@ struct Caller: Sendable {
   var sharedKey: SharedKey
   /// The names under which the account sees networks.
   var networkNames: NetworkNames
+  /// The permanent id for a withdrawal or transfer that the client has not named. Copies of a request share it.
+  var movementID = ""
 
   @inline(__always) var key: KeyInfo { sharedKey.info }
 }

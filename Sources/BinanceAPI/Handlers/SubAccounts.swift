@@ -135,7 +135,7 @@ enum SubAccounts {
       throw .missing("amount")
     }
     guard amount > 0 else { throw .invalid("amount") }
-    let id = try TransferID(caller.account.id, client: parameters.text("clientTranId"))
+    let id = try TransferID(caller, client: parameters.text("clientTranId"))
     let transfer = InternalTransfer(
       from: caller.account.id, to: caller.account.parent, asset: asset.id, amount: amount,
       id: id.text)
@@ -193,16 +193,16 @@ struct TransferID {
 
   init(_ text: String) { self.text = text }
 
-  init(_ account: AccountID, client: String?) throws(APIError) {
+  init(_ caller: Caller, client: String?) throws(APIError) {
     guard let client else {
-      self.init(Hex.encode(Random.bytes(16)))
+      self.init(caller.movementID)
       return
     }
     guard client.utf8.count <= 36, client.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
       throw APIError(
         400, -1100, "'clientTranId' must be 1 to 36 printable ASCII characters without spaces.")
     }
-    self.init("client:\(account.value):\(client)")
+    self.init("client:\(caller.account.id.value):\(client)")
   }
 
   /// Binance's `clientTranId`, or an empty string.

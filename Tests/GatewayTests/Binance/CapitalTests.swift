@@ -32,6 +32,16 @@ import Testing
       funds.apply(Self.apply + "0.5", key: FundsFixture.tradingKey).failure.hasPrefix("401 -2015 "))
   }
 
+  @Test func `identical signed bytes make one withdrawal`() throws {
+    _ = try funds.payee()
+    let first = funds.apply(Self.apply + "0.5")
+    #expect(first.status == 200 && funds.apply(Self.apply + "0.5").text == first.text)
+    #expect(try values("id", "withdraw/history", "") == [field(first, "id")])
+    funds.customers.advance(1)
+    #expect(funds.apply(Self.apply + "0.5").status == 200)
+    #expect(try values("id", "withdraw/history", "").count == 2)
+  }
+
   @Test func `a withdrawOrderId identifies one withdrawal regardless of the other parameters`()
     throws
   {
