@@ -4,6 +4,7 @@ import time
 
 import ccxt
 import pytest
+from bank import IBAN, Bank
 from money import COLD, Owner, open_money
 
 from venue import Orders, live, until
@@ -164,6 +165,24 @@ def test_money_comes_in_and_goes_out(venue):
         client.withdraw("BTC", 0.5, COLD.replace("q", "p"))
     with pytest.raises(ccxt.ExchangeError, match="2.5 BTC can be withdrawn now"):
         client.withdraw("BTC", 2.6, COLD)
+
+
+def test_bank_transfers_are_listed_once(venue):
+    open_money(venue)
+    bank, owner = Bank(venue), Owner(venue, "ccxt-payer")
+    bank.assign(owner, "IN-1", 5000)
+    bank.post("withdrawals/request", **bank.network, account=owner.account, amount="99", fee="1", address=IBAN,
+              id="eur")
+    client = connect(venue, owner.program())
+    client.load_markets()
+    assert [client.currencies[name]["info"]["isLegalMoney"] for name in ("EUR", "BTC")] == [True, False]
+    assert [(one["amount"], one["status"]) for one in client.fetch_deposits("EUR")] == [(5000, "ok")]
+    (paid,) = client.fetch_withdrawals("EUR")
+    assert (paid["amount"], paid["fee"]["cost"], paid["status"]) == (99, 1, "pending")
+    assert [one["currency"] for one in client.fetch_deposits() + client.fetch_withdrawals()] == ["BTC"]
+    assert len(client.sapi_get_capital_deposit_hisrec({"coin": "EUR"})) == 1
+    second = client.sapi_get_fiat_orders({"transactionType": 0, "rows": 1, "page": 2})
+    assert (second["data"], int(second["total"])) == ([], 1)
 
 
 def test_all_market_types_load_when_every_url_points_here(venue):

@@ -31,7 +31,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // SAPI
   case systemStatus, allCoins, tradeFee, marginPairs, apiRestrictions, accountStatus
   case discountSwitch, setDiscountSwitch
-  case apiTradingStatus, delistSchedule, depositHistory, withdrawHistory
+  case apiTradingStatus, delistSchedule, depositHistory, withdrawHistory, fiatOrders
   case withdraw, payees, withdrawalQuota, depositAddress
   // User data by listen key
   case startListening, extendListening, endListening
@@ -156,6 +156,7 @@ extension Endpoint {
     case .countdownCancelAll: ["countdownTime"]
     case .withdraw: ["coin", "address", "amount"]
     case .depositAddress: ["coin"]
+    case .fiatOrders: ["transactionType"]
     case .subAccountAssets, .subAccountAssetsV3: ["email"]
     case .subAccountTransfer: ["fromAccountType", "toAccountType", "asset", "amount"]
     case .transferToMain: ["asset", "amount"]

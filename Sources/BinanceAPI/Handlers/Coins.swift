@@ -15,11 +15,16 @@ enum Coins {
     return .read(linearizable: true) { model in
       let holdings = try Holdings(of: account, model)
       let networks = holdings.isCustomer ? model.catalog.networks : []
+      let fiat = Set(model.catalog.networks.filter(\.isBank).map(\.asset))
+      let traded = Set(
+        model.catalog.symbols.filter { $0.status != .break }.flatMap { [$0.base, $0.quote] })
       return .json(capacity: 16 + 320 * model.catalog.assets.count + 640 * networks.count) {
         $0.array { json in
           for asset in model.catalog.assets {
             let own = networks.filter { $0.asset == asset.id }
-            write(asset, holdings[asset.id], own, caller.networkNames, into: &json)
+            write(
+              asset, holdings[asset.id], own, caller.networkNames, isFiat: fiat.contains(asset.id),
+              isTraded: traded.contains(asset.id), into: &json)
           }
         }
       }
@@ -28,7 +33,7 @@ enum Coins {
 
   private static func write(
     _ asset: AssetInfo, _ held: Holdings.Amounts, _ networks: [Network], _ names: NetworkNames,
-    into json: inout JSONWriter
+    isFiat: Bool, isTraded: Bool, into json: inout JSONWriter
   ) {
     let scale = Int(asset.scale)
     json.object {
@@ -43,8 +48,8 @@ enum Coins {
       for name: StaticString in ["ipoing", "ipoable", "storage"] {
         $0.field(name, decimal: 0, scale: scale)
       }
-      $0.field("isLegalMoney", false)
-      $0.field("trading", true)
+      $0.field("isLegalMoney", isFiat)
+      $0.field("trading", isTraded)
       $0.key("networkList")
       $0.array { json in for network in networks { write(network, asset, names, into: &json) } }
     }

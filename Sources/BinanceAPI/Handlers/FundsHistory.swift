@@ -2,7 +2,7 @@
 //
 // `amount` is the amount received at the address, and `transactionFee` is charged in addition. As
 // at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
-// Not here: selecting the entries (FundsList).
+// Not here: selecting the entries (FundsList), bank transfers (FiatOrders).
 
 import Gateway
 import Market
@@ -26,8 +26,10 @@ struct FundsHistory: Sendable {
   /// The normalised transaction id in the `txId` filter.
   private let transaction: String?
   private let includesSource: Bool
+  /// The bank networks whose entries are left to `FiatOrders`. A query for one asset or entry omits none.
+  private let omitted: [Network]
 
-  init(_ parameters: Parameters, _ caller: Caller) throws(APIError) {
+  init(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError) {
     account = caller.account.id
     coin = try parameters.word("coin")
     status = try parameters.integer("status")
@@ -41,12 +43,15 @@ struct FundsHistory: Sendable {
     ids = Set(list.map { String($0) })
     transaction = parameters.filter("txId").map { TransactionID.normalised($0) }
     includesSource = parameters.filter("includeSource")?.lowercased() == "true"
+    let isGeneral = coin == nil && name == nil && ids.isEmpty && transaction == nil
+    omitted = isGeneral ? catalog.networks.filter(\.isBank) : []
   }
 
-  static func deposits(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+  static func deposits(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller)
+    throws(APIError)
     -> HandlerResult
   {
-    try FundsHistory(parameters, caller).deposits()
+    try FundsHistory(parameters, catalog, caller).deposits()
   }
 
   private func deposits() -> HandlerResult {
@@ -58,10 +63,11 @@ struct FundsHistory: Sendable {
     }
   }
 
-  static func withdrawals(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+  static func withdrawals(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller)
+    throws(APIError)
     -> HandlerResult
   {
-    try FundsHistory(parameters, caller).withdrawals()
+    try FundsHistory(parameters, catalog, caller).withdrawals()
   }
 
   private func withdrawals() -> HandlerResult {
@@ -78,7 +84,7 @@ struct FundsHistory: Sendable {
   ) -> HandlerResult {
     var list = FundsList(account: account, areDeposits: deposits, limit: offset + limit)
     (list.start, list.end) = (start, end)
-    list.filter = { (coin == nil || $0.asset.name == coin) && isWanted($0) }
+    list.filter = { (coin == nil || $0.asset.name == coin) && !$0.isFiat(omitted) && isWanted($0) }
     return .inSteps(list) { list, model in
       guard let found = try read(&list, model, deposits: deposits)?.dropFirst(offset).prefix(limit)
       else { return nil }

@@ -252,6 +252,17 @@ extension Endpoint {
           "addressTag": .text, "applyTime": .text, "completeTime?": .text,
           "withdrawOrderId?": .text,
         ]))
+    case .fiatOrders:
+      .object([
+        "code": .text, "message": .text, "total": .integer(), "success": .flag,
+        "data": .list(
+          .object([
+            "orderNo": .text, "fiatCurrency": .text, "indicatedAmount": .decimal,
+            "amount": .decimal, "totalFee": .decimal, "method": .text,
+            "status": .choice(["Processing", "Successful", "Failed", "Refunded"]),
+            "createTime": .integer(), "updateTime": .integer(),
+          ])),
+      ])
     case .withdraw: .object(["id": .text])
     case .payees:
       .list(

@@ -218,6 +218,9 @@ private let sapi: [Route] = [
     .userData(FundsHistory.withdrawals),
     historyParameters + ["withdrawOrderId", "idList"]),
   Route(
+    "GET", "/sapi/v1/fiat/orders", .fiatOrders, .userData(FiatOrders.list),
+    ["transactionType", "beginTime", "endTime", "page", "rows"]),
+  Route(
     "GET", "/sapi/v1/capital/deposit/address", .depositAddress, .userData(Capital.depositAddress),
     weight: 10,
     ["coin", "network", "amount"]),
@@ -291,7 +294,7 @@ private func empty(_ json: StaticString, _ paths: [String]) -> [Route] {
 private let absentHistories: [Route] = [
   empty(
     #"{"code":"000000","message":"success","data":[],"total":0,"success":true}"#,
-    ["fiat/orders", "fiat/payments", "pay/transactions", "c2c/orderMatch/listUserOrderHistory"]),
+    ["fiat/payments", "pay/transactions", "c2c/orderMatch/listUserOrderHistory"]),
   empty(#"{"list":[],"moreData":false}"#, ["convert/tradeFlow"]),
   empty(#"{"total":0,"userAssetDribblets":[]}"#, ["asset/dribblet"]),
   empty(

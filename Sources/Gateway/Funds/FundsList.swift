@@ -59,7 +59,7 @@ package struct FundsList: Sendable {
   }
 
   /// The number of rows of each source after which a query ends, and the number after which a step does.
-  private static let scannedMax = 10_000
+  package static let scannedMax = 10_000
   private static let rowsPerStep = 1_000
 
   private let account: AccountID

@@ -112,6 +112,15 @@ const STATES = {
   withdrawals: { 1: 'cancelled', 2: 'requested', 3: 'rejected', 4: 'sent', 5: 'failed', 6: 'confirmed' },
 };
 
+/**
+ * The states of bank transfers.
+ * @type {Record<string, Record<string, string>>}
+ */
+const FIAT_STATES = {
+  deposits: { Processing: 'pending', Successful: 'credited' },
+  withdrawals: { Processing: 'sent', Successful: 'confirmed', Failed: 'failed' },
+};
+
 /** @param {any} one @param {boolean} isOut @returns {Movement} */
 const movementOf = (one, isOut) => ({
   id: one.id,
@@ -134,13 +143,21 @@ const movementOf = (one, isOut) => ({
  */
 async function pageOfKey(kind) {
   const isOut = kind === 'withdrawals';
-  const { body } = await query(isOut ? '/sapi/v1/capital/withdraw/history' : '/sapi/v1/capital/deposit/hisrec');
-  const found = body.map((/** @type {any} */ one) => {
+  const [coins, fiat] = await Promise.all([
+    query(isOut ? '/sapi/v1/capital/withdraw/history' : '/sapi/v1/capital/deposit/hisrec'),
+    query('/sapi/v1/fiat/orders', { transactionType: isOut ? '1' : '0', rows: '500' }),
+  ]);
+  /** @type {Movement[]} */
+  const found = coins.body.map((/** @type {any} */ one) => {
     const time = isOut ? Date.parse(`${String(one.applyTime).replace(' ', 'T')}Z`) : one.insertTime;
     const [state, amount] = [STATES[kind][one.status] ?? '', String(one.amount)];
     return movementOf({ ...one, time: time * 1000, asset: one.coin, amount, state }, isOut);
   });
-  return { found, next: null };
+  for (const { orderNo: id, createTime, fiatCurrency: asset, amount, method: network, status } of fiat.body.data) {
+    const state = FIAT_STATES[kind][status] ?? '';
+    found.push(movementOf({ id, time: createTime * 1000, asset, amount, network, state }, isOut));
+  }
+  return { found: found.sort((a, b) => b.time - a.time), next: null };
 }
 
 /**
