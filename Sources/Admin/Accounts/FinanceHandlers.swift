@@ -25,9 +25,10 @@ struct FinanceHandlers: AdminHandlers {
     return FinanceReport(target, days: Int(count), until: context.time).addVolume(from: 0)
   }
 
-  /// The asset that most markets are quoted in.
+  /// The asset that most listed markets are quoted in.
   private var usualQuote: AssetInfo? {
-    let counts = Dictionary(context.catalog.symbols.map { ($0.quote, 1) }, uniquingKeysWith: +)
+    let counts = Dictionary(
+      context.catalog.listedSymbols.map { ($0.quote, 1) }, uniquingKeysWith: +)
     return context.catalog.assets.max { counts[$0.id] ?? 0 < counts[$1.id] ?? 0 }
   }
 }

@@ -69,14 +69,13 @@ enum Capital {
     }
   }
 
-  /// `withdraw/quota`: the daily withdrawal limit and the amount used, in the first market's quote
-  /// asset.
+  /// `withdraw/quota`: the daily withdrawal limit and the amount used, in `Catalog.firstQuote`.
   static func quota(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError)
     -> HandlerResult
   {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
-      let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
+      let unit = model.catalog.firstQuote
       let valuation = unit.map { Valuation(model, in: $0.id) }
       let allowances = WithdrawalLimits(of: caller.account.id, model, at: model.stamp)
       var (whole, used): (Int128, Int128) = (0, 0)

@@ -17,7 +17,7 @@ enum Coins {
       let networks = holdings.isCustomer ? model.catalog.networks : []
       let fiat = Set(model.catalog.networks.filter(\.isBank).map(\.asset))
       let traded = Set(
-        model.catalog.symbols.filter { $0.status != .break }.flatMap { [$0.base, $0.quote] })
+        model.catalog.listedSymbols.flatMap { [$0.base, $0.quote] })
       return .json(capacity: 16 + 320 * model.catalog.assets.count + 640 * networks.count) {
         $0.array { json in
           for asset in model.catalog.assets {

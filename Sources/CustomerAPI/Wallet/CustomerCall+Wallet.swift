@@ -42,8 +42,7 @@ extension CustomerCall {
     if name != nil, requested == nil { throw .unknown(.asset) }
     return read(caller) { [self, requested] model, user in
       let own = try profile(of: user, model).quote
-      let first = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
-      let quote = requested ?? model.catalog.asset(named: own) ?? first
+      let quote = requested ?? model.catalog.asset(named: own) ?? model.catalog.firstQuote
       let valuation = quote.map { Valuation(model, in: $0.id) }
       let scale = Int(quote?.scale ?? 8)
       let holdings = try Holdings(of: user.account, model)

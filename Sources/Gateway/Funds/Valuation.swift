@@ -41,3 +41,13 @@ package struct Valuation {
     return overflow || converted.magnitude >> 110 != 0 ? 0 : value(of: converted, next)
   }
 }
+
+extension Catalog {
+  /// The markets that are not delisted, in id order.
+  package var listedSymbols: [SymbolInfo] { symbols.filter { $0.status != .break } }
+
+  /// The quote asset of the first listed market, in which values are shown by default.
+  package var firstQuote: AssetInfo? {
+    (listedSymbols.first ?? symbols.first).flatMap { asset($0.quote) }
+  }
+}

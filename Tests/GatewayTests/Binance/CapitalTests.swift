@@ -174,12 +174,31 @@ import Testing
     try funds.venue.administer(
       .funds(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
     let user = try funds.customers.user("ada@example.com").id
+    // A lock revokes younger keys.
+    funds.customers.advance(8 * 86_400)
     try funds.venue.administer(
       .users(.setUser(SetUser(user: user, change: .state(.locked)))))
     let response = funds.venue.send(
       "GET", "/sapi/v1/capital/deposit/address", "coin=BTC", key: FundsFixture.tradingKey)
     #expect(response.failure.hasPrefix("400 -4042 A locked or closed account"))
     #expect(try funds.venue.model.depositAddress(funds.account, network: "BTC") == nil)
+  }
+
+  @Test func `values are not shown in the asset of a delisted market`() throws {
+    let venue = funds.venue
+    let sample = RESTFixture.btcusdt
+    try venue.administer(.addAsset(AddAsset(name: "EUR", scale: 8)))
+    try venue.administer(
+      .addSymbol(
+        AddSymbol(
+          name: "BTCEUR", base: "BTC", quote: "EUR", filters: sample.filters, makerRate: 0,
+          takerRate: 0)))
+    #expect(field(funds.send("GET", "wallet"), "quote") == "USDT")
+    let symbol = try #require(venue.model.catalog.symbol(named: sample.name)).id
+    try venue.administer(.delistSymbol(DelistSymbol(symbol: symbol, time: 0)))
+    #expect(field(funds.send("GET", "wallet"), "quote") == "EUR")
+    let coins = try JSONValue.parse(funds.call("GET", "capital/config/getall").body).elements
+    #expect(coins?.first { $0["coin"]?.text == "USDT" }?["trading"] == .bool(false))
   }
 
   @Test func `an account without a user cannot use the funding routes`() {
