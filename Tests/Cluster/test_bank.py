@@ -2,8 +2,7 @@
 
 import pytest
 from bank import IBAN, Bank
-from castle import BUILD, Cluster, until
-from people import type_in
+from castle import Cluster, until
 from test_exctl import exctl, ok
 from test_markets import rejection
 
@@ -100,18 +99,20 @@ def test_the_holder_is_a_term_of_the_network(bank):
     assert rejection(bank.post, "networks", asset="BTC", network="BTC", holder="Burg").status == 400
 
 
-def test_exctl_questions_a_point_before_three_digits(bank):
+def test_a_mark_before_three_digits_is_rejected_for_cents(bank):
     ada, cluster = bank.customer("ada"), bank.cluster
-    environment = {
-        "CASTLE_ADMIN_URLS": f"http://127.0.0.1:{cluster.admin_ports[0]}",
-        "CASTLE_ADMIN_TOKEN_FILE": cluster.folder / "admin.token"}
-    command = f"{BUILD}/exctl deposit {ada.account} EUR 25.000 --id typed"
-    code, screen = type_in(command, environment, cluster.folder, {"to continue": lambda _: "no"}, seconds=20)
-    assert code == 1 and "25.000 means 25 EUR, not 25000 EUR" in screen and bank.balance(ada) == 0, screen
-    for asset, amount, warns in (("EUR", "25.000", True), ("EUR", "25.00", False), ("BTC", "25.000", False)):
-        code, _, error = exctl(cluster, "deposit", ada.account, asset, amount, "--id", asset + amount)
-        assert (code, "means 25 " in error) == (0, warns), error
-    assert bank.balance(ada) == 50
+    for typed in ("25.000", "25,000"):
+        assert "write 25000 or 25.00" in str(rejection(bank.book, ada, "TX-1", typed).body)
+    for command in (
+            f"deposit {ada.account} EUR 25.000 --id typed", "allowance EUR --level 1 25.000",
+            "network set EUR SEPA creditMax=25.000", "network set USDT ACH step=0.01 oneMax=25.000",
+            "symbol add BTCEUR --base BTC --quote EUR --tick-size 0.01 --step-size 0.001 --max-price 25.000"):
+        code, _, error = exctl(cluster, *command.split())
+        assert code != 0 and "write 25000 or 25.00" in error, (command, error)
+    # The bank's id was not used up.
+    bank.book(ada, "TX-1", "25.00")
+    ok(cluster, "deposit", ada.account, "BTC", "25.000", "--id", "coins")
+    assert bank.balance(ada) == 25
 
 
 def test_only_a_bank_network_is_marked_for_the_alert_rules():

@@ -22,7 +22,8 @@ import Testing
 
   @Test(arguments: [
     ("1:0.1%", "VOLUME:MAKER:TAKER"), (":0:0", "VOLUME:MAKER:TAKER"), ("k:0:0", "not a volume"),
-    ("-1:0:0", "not a volume"), ("1,500:0:0", "it can mean 1500 or 1.500"),
+    ("-1:0:0", "not a volume"), ("1,500:0:0", "it can mean 1500 or 1.50"),
+    ("25.000:0:0", "it can mean 25000 or 25.00"),
     ("0:0:-0.1%", "not a commission rate"), ("0:x:0", "not a commission rate"),
   ])
   func `an error names its cause`(text: String, message: String) {

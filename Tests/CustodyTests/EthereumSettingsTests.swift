@@ -37,6 +37,7 @@ import Wire
   @Test(arguments: [
     ("collect-min", "ETH:0,5 USDT:1", "must be a list of ASSET:AMOUNT"),
     ("collect-min", "ETH:1", "an amount above 0 for USDT"),
+    ("hot-min", "ETH:1.250 usdt:25.000", "USDT:25.000 has two readings; write 25000 or 25.0000"),
     ("hot-min", "ETH:1 ETH:2", "must be a list"),
     ("hot-min", "BTC:1", "for ETH, USDT"), ("hot-max", "ETH:1", "requires cold-address"),
     ("tokens", "USDT:\(token):19", "at most 18 decimals"),

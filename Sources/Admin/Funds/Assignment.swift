@@ -23,7 +23,9 @@ struct Assignment: Sendable {
     guard isPrintable(transaction, 1...CommandCodec.Limit.address) else {
       throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
     }
-    (amount, output) = (try fields.amount(of: asset), try fields.output() ?? 0)
+    (amount, output) = (
+      try fields.amount(in: context.catalog.unit(of: asset)), try fields.output() ?? 0
+    )
     evenIfDismissed = try fields.optionalFlag("evenIfDismissed") ?? false
   }
 

@@ -24,7 +24,9 @@ struct BankHandlers: AdminHandlers {
           "network",
           "must be a bank network that takes deposits of \(asset.name), not \(networkName)")
       }
-      let (typed, amount) = (try fields.text("txId"), try fields.amount(of: asset))
+      let (typed, amount) = (
+        try fields.text("txId"), try fields.amount(in: context.catalog.unit(of: asset))
+      )
       let transaction = network.normalised(transaction: typed)
       guard isPrintable(transaction, 1...CommandCodec.Limit.address),
         transaction.contains(where: { $0.isLetter || $0.isNumber })

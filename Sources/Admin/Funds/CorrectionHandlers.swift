@@ -48,7 +48,7 @@ struct CorrectionHandlers: AdminHandlers {
       }
       let request = Request(
         id: try fields.movementID(), original: original, asset: asset,
-        amount: try fields.amount(of: asset), note: try fields.note())
+        amount: try fields.amount(in: context.catalog.unit(of: asset)), note: try fields.note())
       return (
         request, try fields.optionalAccountName("from"), to,
         try fields.optionalFlag("dryRun") ?? false

@@ -138,7 +138,7 @@ struct CustodyHandlers: AdminHandlers {
         output: try fields.output() ?? 0,
         address: try fields.word("address", 1...CommandCodec.Limit.address),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address),
-        asset: asset.id, amount: try fields.amount(of: asset),
+        asset: asset.id, amount: try fields.amount(in: context.catalog.unit(of: asset)),
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
     return context.submit(
@@ -180,8 +180,19 @@ struct CustodyHandlers: AdminHandlers {
   private func noteUntagged(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .addressUnknown else { return nil }
     let rejected = AdminResponse.rejected(rejection)
-    return .withState { model in
-      guard try UntaggedDeposit.isQueued(report, model) else { return .respond(rejected) }
+    return note(report) { index in
+      .respond(index.map { AdminResponse.at($0, rejected) } ?? rejected)
+    }
+  }
+
+  /// Records a report for a shared address, if it is news. Continues with the index of that write, if there was one.
+  ///
+  /// - Parameter ifKnown: whether only a deposit with an earlier record gets one.
+  private func note(
+    _ report: ReportDeposit, ifKnown: Bool = false, then: @escaping @Sendable (UInt64?) -> Action
+  ) -> Action {
+    .withState { model in
+      guard try UntaggedDeposit.isQueued(report, model) else { return then(nil) }
       return UntaggedDeposit.scan().run { records, model in
         guard let note = UntaggedDeposit.note(of: report, records, model) else {
           return .respond(rejected)

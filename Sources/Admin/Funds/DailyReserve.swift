@@ -30,8 +30,8 @@ struct DailyReserve {
     let values = record.note.details.split(separator: " ").map { $0.drop { $0 != "=" }.dropFirst() }
     guard record.note.action == Self.action, values.count >= 3,
       let info = catalog.asset(named: String(values[0])),
-      let due = try? PastedText.amount(String(values[1]), scale: info.scale),
-      let held = try? PastedText.amount(String(values[2]), scale: info.scale)
+      let due = try? PastedText.units(String(values[1]), scale: Int(info.scale)),
+      let held = try? PastedText.units(String(values[2]), scale: Int(info.scale))
     else { return nil }
     (day, asset, self.due, self.held) = (record.stamp / microsecondsPerDay, info.name, due, held)
   }

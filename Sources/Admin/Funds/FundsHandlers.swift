@@ -30,7 +30,8 @@ struct FundsHandlers: AdminHandlers {
     let funds = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
       return ManualMovement(
-        account: account.id, asset: asset.id, amount: try fields.amount(of: asset),
+        account: account.id, asset: asset.id,
+        amount: try fields.amount(in: context.catalog.unit(of: asset)),
         id: try fields.movementID())
     }
     @Sendable func book(_ warning: String?) -> Action {
@@ -74,7 +75,7 @@ struct FundsHandlers: AdminHandlers {
     }
     let (amount, id) = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("from"), fields.value("to"), fields.value("asset"))
-      return (try fields.amount(of: asset), try fields.movementID())
+      return (try fields.amount(in: context.catalog.unit(of: asset)), try fields.movementID())
     }
     let command = InternalTransfer(
       from: from.id, to: to.id, asset: asset.id, amount: amount, id: id)
@@ -100,7 +101,7 @@ struct FundsHandlers: AdminHandlers {
     let asset = try context.asset(names.asset)
     let request = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
-      let fee = try fields.optionalAmount("fee", scale: Int(asset.scale)) ?? 0
+      let fee = try fields.optionalAmount("fee", in: context.catalog.unit(of: asset)) ?? 0
       let named = PlainText.trimmed(try fields.optionalText("network") ?? "")
       let network = context.catalog.network(asset.id, named.uppercased())?.name ?? named
       guard isPrintable(network, 0...CommandCodec.Limit.network) else {
@@ -116,7 +117,8 @@ struct FundsHandlers: AdminHandlers {
       try context.catalog.network(asset.id, network)?.requireFormat(
         address)
       return RequestWithdrawal(
-        account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
+        account: account.id, asset: asset.id,
+        amount: try fields.amount(in: context.catalog.unit(of: asset)), fee: fee,
         network: network, address: address, id: try fields.movementID())
     }
     let write = context.write(.requestWithdrawal(request)) { reply, w in

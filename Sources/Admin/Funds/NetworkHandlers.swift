@@ -34,8 +34,8 @@ struct NetworkHandlers: AdminHandlers {
       let name = try fields.networkName()
       var network = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
       try Self.setSwitches(&network, &fields)
-      try Self.setAmounts(&network, Int(asset.scale), &fields)
       try setAddresses(&network, &fields)
+      try Self.setAmounts(&network, context.catalog.unit(of: asset), &fields)
       try Self.setHolder(&network, &fields)
       return (network, try fields.optionalFlag("dryRun") ?? false)
     }
@@ -62,26 +62,27 @@ struct NetworkHandlers: AdminHandlers {
   }
 
   private static func setAmounts(
-    _ network: inout Network, _ scale: Int, _ fields: inout AdminFields
+    _ network: inout Network, _ unit: AmountUnit, _ fields: inout AdminFields
   ) throws(AdminFailure) {
     func set(_ name: String, _ path: WritableKeyPath<Network, Int64>) throws(AdminFailure) {
-      guard let amount = try fields.optionalAmount(name, scale: scale) else { return }
+      guard let amount = try fields.optionalAmount(name, in: unit.with(network)) else { return }
       guard (0...Amounts.amountMax).contains(amount) else {
         throw fields.invalid(name, "must be from 0 to 2^61 units")
       }
       network[keyPath: path] = amount
     }
+    // The step decides how the other amounts are read.
+    try set("step", \.step)
+    network.step = max(1, network.step)
     try set("fee", \.fee)
     try set("min", \.withdrawalMin)
     try set("max", \.withdrawalMax)
-    try set("step", \.step)
     try set("aloneMax", \.autoApprovalMax)
     try set("oneMax", \.singleApprovalMax)
     try set("depositMin", \.depositMin)
     try set("creditMax", \.creditMax)
     try set("networkFeeMax", \.networkFeeMax)
     // 0 means no limit.
-    network.step = max(1, network.step)
     if network.withdrawalMax == 0 { network.withdrawalMax = Amounts.amountMax }
     // The amount must exceed the fee.
     network.withdrawalMin = max(network.withdrawalMin, network.fee + 1)
@@ -218,7 +219,7 @@ struct NetworkHandlers: AdminHandlers {
     let (asset, allowances) = try context.readBody { fields throws(AdminFailure) in
       let asset = try context.asset(in: &fields)
       guard let levels = try fields.optionalElements("levels") else {
-        return (asset, [try Self.allowance(of: asset, &fields)])
+        return (asset, [try allowance(of: asset, &fields)])
       }
       guard (1...Allowance.countMax).contains(levels.count) else {
         throw fields.invalid("levels", "must contain 1 to \(Allowance.countMax) levels")
@@ -226,7 +227,7 @@ struct NetworkHandlers: AdminHandlers {
       var allowances: [Allowance] = []
       for (index, level) in levels.enumerated() {
         var fields = try AdminFields(level, prefix: "levels[\(index)].")
-        allowances.append(try Self.allowance(of: asset, &fields))
+        allowances.append(try allowance(of: asset, &fields))
         try fields.finish()
       }
       return (asset, allowances)
@@ -245,11 +246,11 @@ struct NetworkHandlers: AdminHandlers {
     }
   }
 
-  private static func allowance(
+  private func allowance(
     of asset: AssetInfo, _ fields: inout AdminFields
   ) throws(AdminFailure) -> Allowance {
     let level = try fields.integer("level", in: 0...Int64(User.levelMax))
-    let amount = try fields.amount("amount", scale: Int(asset.scale))
+    let amount = try fields.amount("amount", in: context.catalog.unit(of: asset))
     guard (0...Amounts.amountMax).contains(amount) else {
       throw fields.invalid("amount", "must be from 0 to 2^61 units")
     }

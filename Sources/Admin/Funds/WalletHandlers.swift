@@ -64,7 +64,7 @@ struct WalletHandlers: AdminHandlers {
     let (asset, amount, command) = try context.readBody {
       fields throws(AdminFailure) -> (AssetInfo, Int64, FundsCommand) in
       let asset = try context.asset(in: &fields)
-      let amount = try fields.amount("amount", scale: Int(asset.scale))
+      let amount = try fields.amount("amount", in: context.catalog.unit(of: asset))
       guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
       var probe = fields
       guard
@@ -75,7 +75,7 @@ struct WalletHandlers: AdminHandlers {
       var holding = WalletHolding(
         asset: asset.id, network: try fields.networkName(),
         wallet: try fields.word("wallet", 1...WalletHolding.nameMax), amount: amount,
-        inFlight: try fields.optionalAmount("inFlight", scale: Int(asset.scale)),
+        inFlight: try fields.optionalAmount("inFlight", in: context.catalog.unit(of: asset)),
         height: UInt64(try fields.optionalInteger("height", in: 0...Int64.max) ?? 0))
       if probe.value("address") != nil {
         holding.address = try fields.word("address", 1...CommandCodec.Limit.address)
@@ -128,7 +128,7 @@ struct WalletHandlers: AdminHandlers {
       let fee = NetworkFee(
         network: try fields.networkName(),
         transaction: try fields.word("txId", 1...CommandCodec.Limit.address), asset: asset.id,
-        amount: try fields.amount(of: asset))
+        amount: try fields.amount(in: context.catalog.unit(of: asset)))
       return (asset, fee)
     }
     let overLimit = AdminFailure(

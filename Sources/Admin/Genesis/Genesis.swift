@@ -158,7 +158,8 @@ public enum Genesis {
     var limits: [Command] = []
     for (i, value) in symbolValues.enumerated() {
       var item = try AdminFields(value, prefix: "symbols[\(i)].")
-      var symbol = try SymbolDefinition.symbol(&item) { scales[$0] }
+      // A running cluster reads its file again at each start, so no form that it has accepted may become an error.
+      var symbol = try SymbolDefinition.symbol(&item) { scales[$0].map { AmountUnit(scale: $0) } }
       // The symbols are added before the behaviour version is set, which a slippage limit needs.
       if symbol.filters.rules.slippageLimit != 0 {
         let set = SetSymbolFilters(symbol: SymbolID(UInt32(i) + 1), filters: symbol.filters)

@@ -47,7 +47,7 @@ struct FeeTierHandlers: AdminHandlers {
       for name in draft.symbols { ids.insert(try context.symbol(PlainText.trimmed(name)).id) }
       do throws(AdminFailure) {
         schedule = FeeSchedule(
-          asset: asset.id, tiers: try Self.tiers(draft.tiers, scale: Int(asset.scale)),
+          asset: asset.id, tiers: try Self.tiers(draft.tiers, in: context.catalog.unit(of: asset)),
           symbols: ids.sorted(), isExclusion: draft.isExclusion)
       } catch {
         throw .failure(error)
@@ -99,15 +99,17 @@ struct FeeTierHandlers: AdminHandlers {
     }
   }
 
-  private static func tiers(_ values: [JSONValue], scale: Int) throws(AdminFailure) -> [FeeTier] {
+  private static func tiers(_ values: [JSONValue], in unit: AmountUnit) throws(AdminFailure)
+    -> [FeeTier]
+  {
     var tiers: [FeeTier] = []
     for (position, value) in values.enumerated() {
       var fields = try AdminFields(value, prefix: "tiers[\(position)].")
       tiers.append(
         FeeTier(
-          volume: try fields.amount("volume", scale: scale),
+          volume: try fields.amount("volume", in: unit),
           maker: try makerRate(&fields, prefix: "tiers[\(position)]."),
-          taker: try fields.amount("taker", scale: 8)))
+          taker: try fields.fraction("taker", scale: 8)))
       try fields.finish()
     }
     return tiers
@@ -126,6 +128,6 @@ struct FeeTierHandlers: AdminHandlers {
     default: break
     }
     var unsigned = try AdminFields(.object([.init(name: "maker", value: value)]), prefix: prefix)
-    return sign * (try unsigned.amount("maker", scale: 8))
+    return sign * (try unsigned.fraction("maker", scale: 8))
   }
 }

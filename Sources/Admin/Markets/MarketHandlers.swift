@@ -32,7 +32,7 @@ struct MarketHandlers: AdminHandlers {
     let assets = (try context.asset(base), try context.asset(quote))
     let symbol = try context.readBody { fields throws(AdminFailure) in
       var symbol = try SymbolDefinition.symbol(&fields) {
-        Int(($0 == base ? assets.0 : assets.1).scale)
+        context.catalog.unit(of: $0 == base ? assets.0 : assets.1)
       }
       symbol.isHalted = try fields.optionalFlag("halted") ?? false
       if let value = fields.value("auction") {

@@ -111,7 +111,7 @@ struct SettingsHandlers: AdminHandlers {
   func setAssetLimit(_ name: String) throws(AdminRequestError) -> Action {
     let asset = try context.asset(name)
     let maximum = try context.readBody { fields throws(AdminFailure) in
-      try fields.amount("orderMax", scale: Int(asset.scale))
+      try fields.amount("orderMax", in: context.catalog.unit(of: asset))
     }
     return context.write(.setAssetLimit(SetAssetLimit(asset: asset.id, orderMax: maximum))) {
       _, w in

@@ -3,6 +3,7 @@
 // Amounts are decimal strings, and "0" disables a bound.
 // Not here: final validation (Engine).
 
+import Gateway
 import Schema
 
 /// Reads definitions of assets and symbols.
@@ -20,22 +21,22 @@ enum SymbolDefinition {
   }
 
   /// Parses `name`, `base`, `quote`, `tickSize`, `stepSize`, the other filters and the fees.
-  /// `scaleOf` returns an asset's scale, or `nil` if the asset is unknown.
+  /// `unitOf` returns an asset's unit, or `nil` if the asset is unknown.
   static func symbol(
-    _ fields: inout AdminFields, scaleOf: (String) -> Int?
+    _ fields: inout AdminFields, unitOf: (String) -> AmountUnit?
   ) throws(AdminFailure) -> AddSymbol {
     let base = try fields.text("base")
     let quote = try fields.text("quote")
     guard base != quote else { throw fields.invalid("quote", "must differ from base") }
-    guard let baseScale = scaleOf(base) else {
+    guard let baseUnit = unitOf(base) else {
       throw fields.invalid("base", "is not a known asset: \(base)")
     }
-    guard let quoteScale = scaleOf(quote) else {
+    guard let quoteUnit = unitOf(quote) else {
       throw fields.invalid("quote", "is not a known asset: \(quote)")
     }
     let name = try fields.optionalText("name") ?? base + quote
     guard isName(name) else { throw fields.invalid("name", nameRule(name)) }
-    let filters = try filters(&fields, baseScale: baseScale, quoteScale: quoteScale)
+    let filters = try filters(&fields, baseUnit: baseUnit, quoteUnit: quoteUnit)
     // Validate here: if the engine rejected a genesis symbol, it would be silently missing.
     guard filters.isValid else {
       throw fields.invalid(
@@ -49,23 +50,24 @@ enum SymbolDefinition {
   }
 
   private static func filters(
-    _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
+    _ fields: inout AdminFields, baseUnit: AmountUnit, quoteUnit: AmountUnit
   ) throws(AdminFailure) -> SymbolFilters {
-    let tick = try fields.amount("tickSize", scale: quoteScale)
+    let tick = try fields.amount("tickSize", in: quoteUnit)
     guard tick > 0 else { throw fields.invalid("tickSize", "must be above 0") }
-    let step = try fields.amount("stepSize", scale: baseScale)
+    let step = try fields.amount("stepSize", in: baseUnit)
     guard step > 0 else { throw fields.invalid("stepSize", "must be above 0") }
     func price(_ name: String) throws(AdminFailure) -> Int64? {
-      try fields.optionalAmount(name, scale: quoteScale)
+      try fields.optionalAmount(name, in: quoteUnit)
     }
     func quantity(_ name: String) throws(AdminFailure) -> Int64? {
-      try fields.optionalAmount(name, scale: baseScale)
+      try fields.optionalAmount(name, in: baseUnit)
     }
     var filters = SymbolFilters(
       minPrice: try price("minPrice") ?? tick,
-      maxPrice: try price("maxPrice") ?? standardPriceMax(tick: tick, scale: quoteScale),
+      maxPrice: try price("maxPrice") ?? standardPriceMax(tick: tick, scale: quoteUnit.scale),
       tickSize: tick, minQuantity: try quantity("minQuantity") ?? step,
-      maxQuantity: try quantity("maxQuantity") ?? standardQuantityMax(step: step, scale: baseScale),
+      maxQuantity: try quantity("maxQuantity")
+        ?? standardQuantityMax(step: step, scale: baseUnit.scale),
       stepSize: step)
     filters.marketMinQuantity = try quantity("marketMinQuantity") ?? 0
     filters.marketMaxQuantity = try quantity("marketMaxQuantity") ?? 0
@@ -82,39 +84,39 @@ enum SymbolDefinition {
     filters.rules.maxAlgoOrders = 25
     filters.rules.maxIcebergOrders = 10
     filters.rules.maxOrderLists = 25
-    try rules(&fields, baseScale: baseScale, into: &filters.rules)
+    try rules(&fields, baseUnit: baseUnit, into: &filters.rules)
     return filters
   }
 
   /// Returns `old` with the given fields replaced. The engine decides whether tick and step size
   /// may still change.
   static func change(
-    _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
+    _ old: SymbolFilters, _ fields: inout AdminFields, baseUnit: AmountUnit, quoteUnit: AmountUnit
   ) throws(AdminFailure) -> SymbolFilters {
     guard fields.value("averagePriceMinutes") == nil else {
       throw fields.invalid("averagePriceMinutes", "cannot change after the symbol is added")
     }
-    var new = try resized(old, &fields, baseScale: baseScale, quoteScale: quoteScale)
-    func amount(_ name: String, _ scale: Int, _ path: WritableKeyPath<SymbolFilters, Int64>)
+    var new = try resized(old, &fields, baseUnit: baseUnit, quoteUnit: quoteUnit)
+    func amount(_ name: String, _ unit: AmountUnit, _ path: WritableKeyPath<SymbolFilters, Int64>)
       throws(AdminFailure)
     {
-      if let value = try fields.optionalAmount(name, scale: scale) { new[keyPath: path] = value }
+      if let value = try fields.optionalAmount(name, in: unit) { new[keyPath: path] = value }
     }
-    try amount("minPrice", quoteScale, \.minPrice)
-    try amount("maxPrice", quoteScale, \.maxPrice)
-    try amount("minQuantity", baseScale, \.minQuantity)
-    try amount("maxQuantity", baseScale, \.maxQuantity)
-    try amount("marketMinQuantity", baseScale, \.marketMinQuantity)
-    try amount("marketMaxQuantity", baseScale, \.marketMaxQuantity)
-    try amount("marketStepSize", baseScale, \.marketStepSize)
-    try amount("minNotional", quoteScale, \.minNotional)
-    try amount("maxNotional", quoteScale, \.maxNotional)
+    try amount("minPrice", quoteUnit, \.minPrice)
+    try amount("maxPrice", quoteUnit, \.maxPrice)
+    try amount("minQuantity", baseUnit, \.minQuantity)
+    try amount("maxQuantity", baseUnit, \.maxQuantity)
+    try amount("marketMinQuantity", baseUnit, \.marketMinQuantity)
+    try amount("marketMaxQuantity", baseUnit, \.marketMaxQuantity)
+    try amount("marketStepSize", baseUnit, \.marketStepSize)
+    try amount("minNotional", quoteUnit, \.minNotional)
+    try amount("maxNotional", quoteUnit, \.maxNotional)
     if let flag = try fields.optionalFlag("applyMinToMarket") { new.applyMinToMarket = flag }
     if let flag = try fields.optionalFlag("applyMaxToMarket") { new.applyMaxToMarket = flag }
     if let open = try fields.optionalInteger("maxOpenOrders", in: 0...1_000_000) {
       new.maxOpenOrders = UInt32(open)
     }
-    try rules(&fields, baseScale: baseScale, into: &new.rules)
+    try rules(&fields, baseUnit: baseUnit, into: &new.rules)
     guard new.isValid else {
       throw AdminFailure(
         400,
@@ -128,26 +130,27 @@ enum SymbolDefinition {
   /// because those defaults were derived from the old one. A maximum never falls for a size that divides the old one,
   /// which a live market can get.
   private static func resized(
-    _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
+    _ old: SymbolFilters, _ fields: inout AdminFields, baseUnit: AmountUnit, quoteUnit: AmountUnit
   ) throws(AdminFailure) -> SymbolFilters {
     var new = old
-    if let tick = try fields.optionalAmount("tickSize", scale: quoteScale) {
+    if let tick = try fields.optionalAmount("tickSize", in: quoteUnit) {
       guard tick > 0 else { throw fields.invalid("tickSize", "must be above 0") }
       new.tickSize = tick
       if old.minPrice == old.tickSize { new.minPrice = tick }
-      if old.maxPrice == standardPriceMax(tick: old.tickSize, scale: quoteScale) {
+      if old.maxPrice == standardPriceMax(tick: old.tickSize, scale: quoteUnit.scale) {
         new.maxPrice =
-          old.tickSize % tick == 0 ? old.maxPrice : standardPriceMax(tick: tick, scale: quoteScale)
+          old.tickSize % tick == 0
+          ? old.maxPrice : standardPriceMax(tick: tick, scale: quoteUnit.scale)
       }
     }
-    if let step = try fields.optionalAmount("stepSize", scale: baseScale) {
+    if let step = try fields.optionalAmount("stepSize", in: baseUnit) {
       guard step > 0 else { throw fields.invalid("stepSize", "must be above 0") }
       new.stepSize = step
       if old.minQuantity == old.stepSize { new.minQuantity = step }
-      if old.maxQuantity == standardQuantityMax(step: old.stepSize, scale: baseScale) {
+      if old.maxQuantity == standardQuantityMax(step: old.stepSize, scale: baseUnit.scale) {
         new.maxQuantity =
           old.stepSize % step == 0
-          ? old.maxQuantity : standardQuantityMax(step: step, scale: baseScale)
+          ? old.maxQuantity : standardQuantityMax(step: step, scale: baseUnit.scale)
       }
     }
     return new
@@ -158,14 +161,14 @@ enum SymbolDefinition {
   private static func rate(
     _ name: String, _ fields: inout AdminFields
   ) throws(AdminFailure) -> Int64 {
-    let rate = try fields.optionalAmount(name, scale: 8) ?? 100_000
+    let rate = try fields.optionalFraction(name, scale: 8) ?? 100_000
     guard rate <= 10_000_000 else { throw fields.invalid(name, "must be at most 0.1") }
     return rate
   }
 
   /// Parses the multiplier on standard commission paid in the discount asset, in units of 10^-8.
   static func factor(_ fields: inout AdminFields) throws(AdminFailure) -> Int64 {
-    let factor = try fields.amount("factor", scale: 8)
+    let factor = try fields.fraction("factor", scale: 8)
     guard factor <= Amounts.rateUnit else {
       throw fields.invalid(
         "factor", "must be 0 to 1; it multiplies the standard commission")

@@ -54,7 +54,8 @@ struct SymbolHandlers: AdminHandlers {
     }
     let (filters, isDryRun) = try context.readBody { fields throws(AdminFailure) in
       let filters = try SymbolDefinition.change(
-        old.filters, &fields, baseScale: Int(base.scale), quoteScale: Int(quote.scale))
+        old.filters, &fields, baseUnit: context.catalog.unit(of: base),
+        quoteUnit: context.catalog.unit(of: quote))
       return (filters, try fields.optionalFlag("dryRun") ?? false)
     }
     let sizeError = sizeError(old, filters)
@@ -175,10 +176,10 @@ struct SymbolHandlers: AdminHandlers {
     guard let value = fields.value(name) else { return nil }
     var inner = try AdminFields(value, prefix: name + ".")
     let rates = CommissionRates(
-      maker: try inner.optionalAmount("maker", scale: 8) ?? 0,
-      taker: try inner.optionalAmount("taker", scale: 8) ?? 0,
-      buyer: try inner.optionalAmount("buyer", scale: 8) ?? 0,
-      seller: try inner.optionalAmount("seller", scale: 8) ?? 0)
+      maker: try inner.optionalFraction("maker", scale: 8) ?? 0,
+      taker: try inner.optionalFraction("taker", scale: 8) ?? 0,
+      buyer: try inner.optionalFraction("buyer", scale: 8) ?? 0,
+      seller: try inner.optionalFraction("seller", scale: 8) ?? 0)
     try inner.finish()
     return rates
   }

@@ -3,6 +3,7 @@
 //
 // Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (BinanceAPI).
 
+import Gateway
 import Schema
 import Support
 
@@ -30,14 +31,14 @@ extension SymbolDefinition {
   /// Parses the rules. A band is `{up, down}`: multipliers of the reference price with up to 4
   /// decimals, or "0" for no limit. Trailing delta bounds are in basis points.
   static func rules(
-    _ fields: inout AdminFields, baseScale: Int, into rules: inout SymbolRules
+    _ fields: inout AdminFields, baseUnit: AmountUnit, into rules: inout SymbolRules
   ) throws(AdminFailure) {
     for band in bands {
       guard let value = fields.value(band.name) else { continue }
       var inner = try AdminFields(value, prefix: band.name + ".")
       let maximum = Int64(PriceBand.multiplierMax)
       func multiplier(_ name: String) throws(AdminFailure) -> UInt32 {
-        let multiplier = try inner.amount(name, scale: 4)
+        let multiplier = try inner.fraction(name, scale: 4)
         guard multiplier <= maximum else { throw inner.invalid(name, "must be 0 to 1000") }
         return UInt32(multiplier)
       }
@@ -51,7 +52,7 @@ extension SymbolDefinition {
       guard let value = try fields.optionalInteger(count.name, in: range) else { continue }
       rules[keyPath: count.path] = UInt32(value)
     }
-    if let value = try fields.optionalAmount("maxPosition", scale: baseScale) {
+    if let value = try fields.optionalAmount("maxPosition", in: baseUnit) {
       rules.maxPosition = value
     }
     guard let value = fields.value("trailingDelta") else { return }
@@ -66,7 +67,7 @@ extension SymbolDefinition {
   private static func slippageLimit(_ fields: inout AdminFields, into rules: inout SymbolRules)
     throws(AdminFailure)
   {
-    guard let limit = try fields.optionalAmount("slippageLimit", scale: 4) else { return }
+    guard let limit = try fields.optionalFraction("slippageLimit", scale: 4) else { return }
     let allowed = SymbolRules.slippageLimits
     guard allowed.contains(UInt32(clamping: limit)) else {
       func text(_ points: some BinaryInteger) -> String {

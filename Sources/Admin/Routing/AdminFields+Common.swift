@@ -40,8 +40,8 @@ extension AdminFields {
   }
 
   /// Reads the positive `amount` of an asset.
-  mutating func amount(of asset: AssetInfo) throws(AdminFailure) -> Int64 {
-    let amount = try self.amount("amount", scale: Int(asset.scale))
+  mutating func amount(in unit: AmountUnit) throws(AdminFailure) -> Int64 {
+    let amount = try self.amount("amount", in: unit)
     guard amount > 0 else { throw invalid("amount", "must be above 0") }
     return amount
   }

@@ -107,8 +107,8 @@ struct AdminFields {
     return elements
   }
 
-  /// Reads a decimal string or number as units of 10^-scale, accepting common number formats.
-  mutating func optionalAmount(_ name: String, scale: Int) throws(AdminFailure) -> Int64? {
+  /// Reads a decimal string or number as an amount of an asset, accepting common number formats.
+  mutating func optionalAmount(_ name: String, in unit: AmountUnit) throws(AdminFailure) -> Int64? {
     let text: String
     switch value(name) {
     case nil: return nil
@@ -117,21 +117,30 @@ struct AdminFields {
     default: throw invalid(name, "must be a decimal string")
     }
     do throws(PastedText.Failure) {
-      return try PastedText.units(text, scale: scale)
+      return try PastedText.units(text, in: unit)
     } catch {
       switch error {
       case .ambiguous(let one, let other):
         throw invalid(name, "is ambiguous: write \(one) or \(other)")
       case .malformed: throw invalid(name, "is not a decimal number: \(text.prefix(40))")
-      case .tooPrecise: throw invalid(name, "has more than \(scale) decimals")
+      case .tooPrecise: throw invalid(name, "has more than \(unit.scale) decimals")
       case .overflow: throw invalid(name, "is too large")
       }
     }
   }
 
-  mutating func amount(_ name: String, scale: Int) throws(AdminFailure) -> Int64 {
-    guard let amount = try optionalAmount(name, scale: scale) else { throw missing(name) }
+  mutating func amount(_ name: String, in unit: AmountUnit) throws(AdminFailure) -> Int64 {
+    guard let amount = try optionalAmount(name, in: unit) else { throw missing(name) }
     return amount
+  }
+
+  /// Reads a rate or a factor as units of 10^-scale.
+  mutating func optionalFraction(_ name: String, scale: Int) throws(AdminFailure) -> Int64? {
+    try optionalAmount(name, in: AmountUnit(scale: scale))
+  }
+
+  mutating func fraction(_ name: String, scale: Int) throws(AdminFailure) -> Int64 {
+    try amount(name, in: AmountUnit(scale: scale))
   }
 
   // MARK: Messages

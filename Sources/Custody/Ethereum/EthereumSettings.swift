@@ -143,7 +143,15 @@ struct EthereumSettings: ChainSettings {
   private mutating func readLimits(_ lines: inout SettingLines) {
     let names = assets.map(\.name)
     let limits = ["collect-min", "hot-min", "hot-max"].map { key in
-      lines.value(
+      // Most tokens stand for a currency, whose thousands people separate with a dot.
+      for item in Self.items(lines.text(key) ?? "", count: 2) ?? []
+      where names.dropFirst().contains(item[0]) {
+        lines.check(
+          item[1].wholeMatch(of: #/[1-9][0-9]{0,2}\.[0-9]{3}/#) == nil,
+          "\(key): \(item[0]):\(item[1]) has two readings; write \(item[1].replacing(".", with: "")) or \(item[1])0"
+        )
+      }
+      return lines.value(
         key, "a list of ASSET:AMOUNT for \(names.joined(separator: ", ")), such as \(names[0]):0.5"
       ) {
         Self.amounts($0, of: names)

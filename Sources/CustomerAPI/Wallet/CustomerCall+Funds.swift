@@ -174,7 +174,7 @@ extension CustomerCall {
       guard let asset else { throw UserError.unknown(.asset) }
       let pay = PayOut(
         account: account, asset: asset.id,
-        amount: try PastedText.amount(amount, scale: asset.scale),
+        amount: try PastedText.amount(amount, in: model.catalog.unit(of: asset)),
         network: payee.network, address: payee.address, tag: payee.tag, id: id)
       // A retry after a lost response carries a code that is already consumed.
       if let known = try model.withdrawal(id) {

@@ -52,12 +52,23 @@ public enum PastedText {
     }
   }
 
+  /// Parses an amount of an asset. If that is paid in cents, `1.500` is ambiguous too.
+  package static func units(_ typed: String, in unit: AmountUnit) throws(Failure) -> Int64 {
+    if unit.isPaidInCents,
+      let (_, whole, part) = word(typed).wholeMatch(of: #/([1-9][0-9]{0,2})[.,]([0-9]{3})/#)?.output
+    {
+      let decimals = part.last == "0" ? part.dropLast() : part + "0"
+      throw .ambiguous("\(whole)\(part)", "\(whole).\(decimals)")
+    }
+    return try units(typed, scale: unit.scale)
+  }
+
   /// Parses an amount like `units`, but throws errors worded for customers.
-  package static func amount(_ typed: String, scale: UInt8) throws(UserError) -> Int64 {
+  package static func amount(_ typed: String, in unit: AmountUnit) throws(UserError) -> Int64 {
     do throws(Failure) {
-      return try units(typed, scale: Int(scale))
+      return try units(typed, in: unit)
     } catch {
-      throw .input(.amount(error, typed: PlainText.trimmed(typed), scale: scale))
+      throw .input(.amount(error, typed: PlainText.trimmed(typed), scale: UInt8(unit.scale)))
     }
   }
 

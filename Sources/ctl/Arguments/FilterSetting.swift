@@ -30,18 +30,6 @@ struct FilterSetting {
     self.value = name == "slippageLimit" ? [(try? Rate(parts[1]).fraction) ?? parts[1]] : value
   }
 
-  /// The value, if it is an amount of the base asset.
-  var baseAmount: String? {
-    name.hasSuffix("Quantity") || ["stepSize", "marketStepSize", "maxPosition"].contains(name)
-      ? value.first : nil
-  }
-
-  /// The value, if it is an amount of the quote asset.
-  var quoteAmount: String? {
-    ["tickSize", "minPrice", "maxPrice", "minNotional", "maxNotional"].contains(name)
-      ? value.first : nil
-  }
-
   func write(to w: inout JSONWriter) {
     w.key(dynamic: name)
     switch value.count {

@@ -14,11 +14,10 @@ struct NetworkSetting {
   private static let flags = [
     "deposits", "withdrawals", "default", "needsTag", "screening", "exactStep",
   ]
-  private static let amounts = [
+  private static let texts = [
     "fee", "min", "max", "step", "aloneMax", "oneMax", "depositMin", "creditMax", "networkFeeMax",
+    "sharedAddress", "holder", "addressPattern", "tagPattern", "addressFormat",
   ]
-  private static let texts =
-    amounts + ["sharedAddress", "holder", "addressPattern", "tagPattern", "addressFormat"]
 
   let name: String
   private let value: Value
@@ -51,19 +50,6 @@ struct NetworkSetting {
       }
       self.value = .flag(flag)
     }
-  }
-
-  /// Parses the settings of an asset's network, and questions doubtful amounts.
-  static func parse(_ texts: [String], of asset: String, _ cluster: ClusterOptions) throws -> [Self]
-  {
-    let all = try texts.map { try Self($0) }
-    func text(_ name: String) -> String? {
-      if case .text(let text) = all.last(where: { $0.name == name })?.value { text } else { nil }
-    }
-    try cluster.confirm(
-      amounts: amounts.map(text), of: asset,
-      isCoarse: ClusterOptions.isCoarse(step: text("step"), addressFormat: text("addressFormat")))
-    return all
   }
 
   func write(to w: inout JSONWriter) {

@@ -9,7 +9,6 @@ import Support
 struct TierArgument {
   /// The minimum volume, as a plain decimal.
   let volume: String
-  let typedVolume: String
   /// The size of the maker rate or rebate.
   let maker: Rate
   let isRebate: Bool
@@ -21,7 +20,7 @@ struct TierArgument {
     guard parts.count == 3, !parts.contains("") else {
       throw CtlFailure("'\(text)' is not a tier; write VOLUME:MAKER:TAKER, such as 1M:0.05%:0.08%")
     }
-    (volume, typedVolume) = (try Self.volume(parts[0]), parts[0])
+    volume = try Self.volume(parts[0])
     isRebate = parts[1].hasPrefix("-") || parts[1].hasPrefix("\u{2212}")
     maker = try Rate(isRebate ? String(parts[1].dropFirst()) : parts[1])
     taker = try Rate(parts[2])
@@ -42,9 +41,13 @@ struct TierArgument {
     do throws(PastedText.Failure) {
       guard digits.contains(where: \.isNumber) else { throw .malformed }
       let number = digits + (zeros.map { "e\($0)" } ?? "")
+      // Volumes are large, so a mark before three digits may separate thousands in any asset.
+      func units(scale: Int) throws(PastedText.Failure) -> Int64 {
+        try PastedText.units(number, in: AmountUnit(scale: scale, isPaidInCents: true))
+      }
       // A whole number can be too large for eight decimal places.
-      if let whole = try? PastedText.units(number, scale: 0) { return String(whole) }
-      var decimal = Decimal.text(try PastedText.units(number, scale: 8), scale: 8)
+      if let whole = try? units(scale: 0) { return String(whole) }
+      var decimal = Decimal.text(try units(scale: 8), scale: 8)
       while decimal.hasSuffix("0") { decimal.removeLast() }
       return decimal
     } catch {

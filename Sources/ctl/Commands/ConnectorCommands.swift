@@ -168,7 +168,6 @@ struct ConnectorCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.confirm(amounts: [amount], of: asset)
       try cluster.show(
         .post("custody/fees") { w in
           w.field("asset", asset)

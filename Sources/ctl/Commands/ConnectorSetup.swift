@@ -66,7 +66,7 @@ private struct SetupSteps {
         "'\(command.service)' is not a valid service name; use one such as btc-1")
     }
     (self.command, service) = (command, name.text)
-    terms = try NetworkSetting.parse(command.terms, of: command.asset, command.cluster)
+    terms = try command.terms.map(NetworkSetting.init)
     client = try command.cluster.client()
     proposals = try client.send(.get("proposals"))["proposals"]?.elements ?? []
     networks = try client.send(.get("networks"))["networks"]?.elements ?? []

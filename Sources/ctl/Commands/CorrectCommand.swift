@@ -33,7 +33,6 @@ struct CorrectCommand: ParsableCommand {
   }
 
   func run() throws {
-    try cluster.confirm(amounts: [amount], of: asset)
     try cluster.show(
       .post("corrections") { w in
         w.field("corrects", reference)

@@ -50,7 +50,6 @@ extension SettingsCommand {
         throw CtlFailure("there are no fee tiers yet; pass --asset and at least one --tier")
       }
       try Rate.confirm(tiers.flatMap { [$0.maker, $0.taker] }, isConfirmed: yes)
-      try cluster.confirm(amounts: tiers.map(\.typedVolume), of: asset)
       if let oldAsset, PlainText.trimmed(asset).uppercased() != oldAsset {
         guard !tiers.isEmpty else {
           throw CtlFailure("the current volumes are in \(oldAsset); pass --tier for the new asset")

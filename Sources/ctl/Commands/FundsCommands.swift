@@ -13,7 +13,6 @@ struct FundsArguments: ParsableArguments {
     String
 
   func send(to path: String, _ cluster: ClusterOptions) throws {
-    try cluster.confirm(amounts: [amount], of: asset)
     try cluster.show(.post(path) { write(to: &$0) })
   }
 
@@ -121,7 +120,6 @@ struct WithdrawalCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.confirm(amounts: [funds.amount, fee], of: funds.asset)
       try cluster.show(
         .post("withdrawals/request") { w in
           funds.write(to: &w)
@@ -281,7 +279,6 @@ struct TransferCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    try cluster.confirm(amounts: [amount], of: asset)
     try cluster.show(
       .post("transfers") { w in
         w.field("from", from)

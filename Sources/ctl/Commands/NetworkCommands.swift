@@ -44,7 +44,7 @@ struct NetworkCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      let terms = try NetworkSetting.parse(terms, of: asset, cluster)
+      let terms = try terms.map(NetworkSetting.init)
       try cluster.show(NetworkCommand.set(asset, network, terms))
     }
   }
@@ -123,7 +123,6 @@ struct WithdrawalLimitCommand: ParsableCommand {
         return table.text
       }
     }
-    try cluster.confirm(amounts: level, of: asset)
     let pairs = try stride(from: 0, to: level.count, by: 2).map { at in
       guard let number = UInt8(level[at]) else {
         throw ValidationError("'\(level[at])' is not a verification level; expected 0 to 3")

@@ -63,7 +63,6 @@ extension AssetCommand {
     func run() throws {
       let path = "assets/\(try pathPart(name))/limit"
       if let limit = none ? "0" : orderMax {
-        try cluster.confirm(amounts: [limit], of: name)
         return try cluster.show(.post(path) { $0.field("orderMax", limit) })
       }
       let assets = try cluster.read("assets", of: "assets").elements ?? []
@@ -129,8 +128,6 @@ struct SymbolCommand: ParsableCommand {
     func run() throws {
       let (makerFee, takerFee) = (try makerFee.map(Rate.init), try takerFee.map(Rate.init))
       try Rate.confirm([makerFee, takerFee].compactMap { $0 }, isConfirmed: yes)
-      try cluster.confirm(amounts: [tickSize, minPrice, maxPrice, minNotional], of: quote)
-      try cluster.confirm(amounts: [stepSize, minQuantity, maxQuantity], of: base)
       let optional = [
         ("minPrice", minPrice), ("maxPrice", maxPrice), ("minQuantity", minQuantity),
         ("maxQuantity", maxQuantity), ("minNotional", minNotional),

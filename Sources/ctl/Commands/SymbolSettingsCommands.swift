@@ -75,9 +75,6 @@ extension SymbolCommand {
       let path = "symbols/\(try pathPart(name))"
       guard !filters.isEmpty else { return try cluster.show(.get(path)) }
       let settings = try filters.map(FilterSetting.init)
-      try cluster.confirm(
-        base: settings.map(\.baseAmount),
-        quote: settings.map(\.quoteAmount), on: name)
       func call(isDryRun: Bool) -> AdminClient.Call {
         .post("\(path)/filters") { w in
           for setting in settings { setting.write(to: &w) }

@@ -15,7 +15,7 @@ import Testing
     ("12.5e-1", 125_000_000), (" 5e0 ", 500_000_000), ("1.25e+1", 1_250_000_000),
   ])
   func `parses pasted amounts`(typed: String, units: Int64) throws {
-    #expect(try PastedText.amount(typed, scale: 8) == units)
+    #expect(try PastedText.amount(typed, in: AmountUnit(scale: 8)) == units)
   }
 
   @Test(arguments: [
@@ -34,8 +34,10 @@ import Testing
     ("99999999999999", "amount is too large."),
   ])
   func `rejects ambiguous or malformed amounts with the cause`(typed: String, message: String) {
-    let details = #expect(throws: UserError.self) { try PastedText.amount(typed, scale: 8) }?
-      .details
+    let details = #expect(throws: UserError.self) {
+      try PastedText.amount(typed, in: AmountUnit(scale: 8))
+    }?
+    .details
     #expect(details?.text == message && details?.code == "input")
     #expect(details?.identity?.field == "amount")
   }
@@ -48,5 +50,16 @@ import Testing
   @Test func `removes only white space from a pasted address`() {
     #expect(PastedText.word(" bc1q\u{200B}AB\n cd ") == "bc1qABcd")
     #expect(PastedText.word("\u{FF42}\u{FF43}1") == "bc1")
+  }
+
+  @Test(arguments: [("25.000", "25000", "25.00"), (" 1,085", "1085", "1.0850")])
+  func `each reading that is offered for cents is accepted`(
+    typed: String, one: String, other: String
+  ) throws {
+    let cents = AmountUnit(scale: 8, isPaidInCents: true)
+    #expect(throws: PastedText.Failure.ambiguous(one, other)) {
+      try PastedText.units(typed, in: cents)
+    }
+    #expect(try PastedText.units(one, in: cents) == 1000 * PastedText.units(other, in: cents))
   }
 }

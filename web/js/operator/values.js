@@ -44,8 +44,15 @@ export function parse(kind, raw, unit) {
   }
   const most = kind === 'percent' ? 6 : 8;
   if ((found.value.split('.')[1] ?? '').replace(/0+$/, '').length > most) return { problem: words.form.decimals(most) };
-  return { value: plain(units(found.value) / (kind === 'percent' ? 100n : 1n)) };
+  const value = plain(units(found.value) / (kind === 'percent' ? 100n : 1n));
+  return { value: value === found.value ? value : unambiguous(value) };
 }
+
+/**
+ * Adds a zero to an amount such as 1.125, which the API rejects for an asset that is paid in cents.
+ * @param {string} amount
+ */
+const unambiguous = (amount) => (/^[1-9]\d{0,2}\.\d{3}$/.test(amount) ? `${amount}0` : amount);
 
 /**
  * Returns an API value as the text of its field.
@@ -54,7 +61,7 @@ export function parse(kind, raw, unit) {
 export function editable(kind, value) {
   if (value === undefined || value === null) return '';
   if (kind !== 'amount' && kind !== 'percent') return String(value);
-  return plain(units(String(value)) * (kind === 'percent' ? 100n : 1n));
+  return kind === 'percent' ? plain(units(String(value)) * 100n) : unambiguous(plain(units(String(value))));
 }
 
 /** @param {string} fraction such as "0.001" */

@@ -188,7 +188,7 @@ export function withdraw() {
       fields,
       yes: t('transferTab.withdraw'),
       async send(intent) {
-        const body = { payee: to.number, asset: coin, amount: plain(value), ...proof.values() };
+        const body = { payee: to.number, asset: coin, amount: plain(value, 8), ...proof.values() };
         const made = await call('POST', 'withdrawals', body, intent).finally(() => void fetchMovements());
         note('good', t('withdraw.done'), t(made.state === 'requested' ? 'withdraw.inReview' : 'withdraw.approved'));
         amount.set(undefined);
