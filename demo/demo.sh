@@ -323,7 +323,7 @@ open_money() {
   [[ ! -s $token ]] || return 0
   "$bin/exctl" people policy newAddressHours=0 >/dev/null &&
     "$bin/exctl" network set BTC BTC deposits=on withdrawals=on default=on fee=0.0001 min=0.001 aloneMax=0.1 oneMax=1 \
-      confirmations=3 addressFormat=segwit:btc-demo >/dev/null &&
+      confirmations=3 addressFormat=segwit:btc-demo creditMax=1000000 networkFeeMax=1 >/dev/null &&
     "$bin/exctl" allowance BTC --level 1 5 >/dev/null && "$bin/exctl" allowance USDT --level 1 100000 >/dev/null &&
     "$wallet" "$folder/chain" deposit BTC 1021 btc-demo-reserve >/dev/null &&
     { [[ ${CASTLE_CHAIN:-} == ethereum ]] || simulate_ethereum >/dev/null; } &&
@@ -333,7 +333,7 @@ open_money() {
 
 simulate_ethereum() {
   "$bin/exctl" network set USDT ETH deposits=on withdrawals=on default=on fee=1 min=10 aloneMax=5000 oneMax=50000 \
-    confirmations=3 addressFormat=segwit:eth-demo &&
+    confirmations=3 addressFormat=segwit:eth-demo creditMax=1000000000 networkFeeMax=1 &&
     "$wallet" "$folder/chain" deposit ETH 20100 eth-demo-reserve &&
     "$wallet" "$folder/chain" deposit USDT 102100000 eth-demo-reserve
 }

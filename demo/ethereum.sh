@@ -16,7 +16,8 @@ own_address() { "$bin/excustody" mnemonic addresses "$folder/ethereum/mnemonic" 
 
 # Opens the network, and puts the demo accounts' balances on the hot address.
 open_ethereum() {
-  local token=$folder/ethereum/token terms=(deposits=on withdrawals=on default=on confirmations=1 addressFormat=eip55)
+  local token=$folder/ethereum/token terms=(deposits=on withdrawals=on default=on confirmations=1 addressFormat=eip55
+    creditMax=1000000000 networkFeeMax=1)
   [[ ! -s $token ]] || return 0
   [[ -s $folder/ethereum/mnemonic ]] || "$bin/excustody" mnemonic generate "$folder/ethereum/mnemonic"
   chain send ETH 20100 "$(own_address hot)"

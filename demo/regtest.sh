@@ -56,7 +56,8 @@ open_litecoin() {
   "$bin/exctl" asset add LTC
   "$bin/exctl" symbol add LTCUSDT --base LTC --quote USDT --tick-size 0.01 --step-size 0.001
   "$bin/exctl" network set LTC LTC deposits=on withdrawals=on default=on fee=0.001 min=0.01 aloneMax=10 oneMax=100 \
-    confirmations=3 addressFormat=segwit:rltc,base58check:111,base58check:196,base58check:58
+    confirmations=3 addressFormat=segwit:rltc,base58check:111,base58check:196,base58check:58 \
+    creditMax=100000 networkFeeMax=1
   "$bin/exctl" allowance LTC --level 1 500
   fund maker LTC 1000
   quote_litecoin BUY 79.90

@@ -90,9 +90,6 @@ extension CastleClient {
     return found
   }
 
-  /// Returns the confirmations after which a transaction is final on this network.
-  func confirmationsNeeded() throws -> Int64 { try terms().smallCount(at: "confirmations") }
-
   /// Returns whether withdrawals are switched on, for both the network and the exchange.
   func areWithdrawalsOpen(of name: String? = nil) throws -> Bool {
     try isSwitchedOn("withdrawals", of: name)

@@ -7,6 +7,7 @@ import itertools
 from decimal import Decimal
 
 from browser import customer
+from castle import LIMITS
 
 IBAN = "DE89370400440532013000"
 
@@ -19,7 +20,7 @@ class Bank:
         self.post("assets", name="EUR")
         self.post(
             "networks", **self.network, addressFormat="iban", sharedAddress=IBAN, deposits=True, withdrawals=True,
-            default=True, depositMin="5", step="0.01", exactStep=True)
+            default=True, depositMin="5", step="0.01", exactStep=True, **LIMITS)
         cluster.wait_shown()
 
     def get(self, path):

@@ -24,6 +24,9 @@ import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("CASTLE_BUILD", ROOT / ".build" / "release"))
+# What a network needs to open, set wide enough not to matter. OPEN also accepts any address.
+LIMITS = {"creditMax": "1000000000", "networkFeeMax": "1000000"}
+OPEN = LIMITS | {"addressPattern": ".+"}
 # The timeout that ends a hung script or benchmark. These take about a minute on an idle machine, and five times as long
 # on an overloaded one.
 SCENARIO_SECONDS = 900

@@ -17,7 +17,7 @@ from decimal import Decimal
 
 import pytest
 from browser import customer
-from castle import BUILD, Refused, Unanswered, exchange, free_ports, until
+from castle import BUILD, OPEN, Refused, Unanswered, exchange, free_ports, until
 from chain_node import IS_LITECOIN, ChainNode
 from test_exctl import ok
 
@@ -315,7 +315,7 @@ class Custody(Network):
             self.post("assets", name=ASSET, scale=8)
             self.post(
                 "networks", asset=ASSET, network=ASSET, deposits=True, withdrawals=True, default=True,
-                fee=str(WITHDRAWAL_FEE), confirmations=CONFIRMATIONS)
+                fee=str(WITHDRAWAL_FEE), confirmations=CONFIRMATIONS, **OPEN)
             self.connector = Connector(self.cluster, self.node, self.new_token("hot-1"), **self.options)
             self.connector.start()
             self.connector.wait_health()

@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Any
 
 from browser import customer
-from castle import Cluster, Customer
+from castle import OPEN, Cluster, Customer
 from crowd import limit, post_all
 
 
@@ -81,7 +81,8 @@ class PolicyChange:
         self.cluster, self.count = cluster, int(5000 * tenths)
         post_all(cluster, "assets", [{"name": "WAIT"}])
         network = {"asset": "WAIT", "network": "WAIT"}
-        post_all(cluster, "networks", [{**network, "deposits": True, "confirmations": 1, "sharedAddress": "shared"}])
+        post_all(cluster, "networks", [
+            {**network, **OPEN, "deposits": True, "confirmations": 1, "sharedAddress": "shared"}])
         cluster.wait_shown()
         tag = customer(cluster, "waiting@example.com").send("GET", "deposits/address?asset=WAIT&network=WAIT")["tag"]
         self.account = cluster.admin("GET", "/admin/v1/people/waiting@example.com")["account"]

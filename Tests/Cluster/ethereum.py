@@ -11,7 +11,7 @@ import subprocess
 import threading
 from decimal import Decimal
 
-from castle import BUILD, until
+from castle import BUILD, LIMITS, until
 from chain import Connector, Network
 from ethereum_chain import FINALITY, Chain, derive, new_address, to_checksum_address
 
@@ -86,10 +86,12 @@ class Ethereum(Network):
         self.provider.__exit__()
 
     def open(self, asset, scale=8):
-        terms = {"fee": str(FEE)} if scale == 8 else {}
+        terms = {"creditMax": str(2**61 // 10**scale)} | ({"fee": str(FEE)} if scale == 8 else {})
         if self.tokens[asset] and scale > 6:
             terms |= {"step": "0.000001", "exactStep": True}
-        self.set_terms(asset, deposits=True, withdrawals=True, default=True, addressFormat="eip55", **terms)
+        self.set_terms(
+            asset, deposits=True, withdrawals=True, default=True, addressFormat="eip55", confirmations=1,
+            **LIMITS | terms)
 
     def set_terms(self, asset, **terms):
         self.post("networks", asset=asset, network=self.network, **terms)

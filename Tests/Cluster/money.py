@@ -4,7 +4,7 @@ Not here: wallets (test_custody), what has to hold (the test_ files).
 """
 
 from browser import PASSWORD, Browser, invite
-from castle import Customer
+from castle import LIMITS, Customer
 from people import App
 
 COLD = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
@@ -18,7 +18,7 @@ def open_money(cluster, **terms):
     post("policy", newAddressHours=0)
     post(
         "networks", asset="BTC", network="BTC", deposits=True, withdrawals=True, default=True, fee="0.0001",
-        min="0.001", aloneMax="1", oneMax="5", confirmations=2, addressPattern="bc1[a-z0-9]{20,60}", **terms)
+        min="0.001", aloneMax="1", oneMax="5", confirmations=2, addressPattern="bc1[a-z0-9]{20,60}", **LIMITS | terms)
     post("allowances", asset="BTC", level=0, amount="3")
     cluster.wait_shown()
 

@@ -28,8 +28,9 @@ def expect(cluster, *dangers, warning=""):
     until(30, lambda: items, check, pause=0.3)
 
 
-def setup(cluster, asset, *terms):
-    return "connector", "setup", asset, "main", "--service", "Hot-1", "--token-file", cluster.folder / "hot", *terms
+def setup(cluster, asset, *terms, file=None):
+    return ("connector", "setup", asset, "main", "--service", "Hot-1", "--token-file", file or cluster.folder / "hot",
+            "confirmations=2", "creditMax=100", "networkFeeMax=1", "addressPattern=.+", *terms)
 
 
 def report(cluster, asset, amount="0"):
@@ -48,7 +49,7 @@ def test_each_item_is_open_until_it_is_settled_and_again_when_it_breaks(tmp_path
         ok(cluster, "symbol", "delist", "ETHUSDT", "--now")
         ok(cluster, *setup(cluster, "BTC"))
         ok(cluster, *setup(cluster, "USDT", "withdrawals=off"))
-        expect(cluster, *rest, "networks", "allowances", "connectors", "quotes", warning="could credit any amount")
+        expect(cluster, *rest, "networks", "allowances", "connectors", "quotes")
         ok(cluster, *setup(cluster, "USDT", "withdrawals=on"))
         for asset in ("BTC", "USDT"):
             ok(cluster, "allowance", asset, "--level", "0", "5")
@@ -106,6 +107,17 @@ def cluster():
         yield running
 
 
+def test_setup_proposes_the_terms_that_it_lacks_and_creates_nothing(cluster):
+    command = "connector", "setup", "btc", "btc", "--service", "lacking", "--token-file", cluster.folder / "lacking"
+    problem, usual = refused(cluster, *command).split("the usual ones are:")
+    assert "confirmations, creditMax, networkFeeMax, addressFormat" in problem
+    assert not (cluster.folder / "lacking").exists()
+    assert cluster.admin("POST", "/admin/v1/networks", {
+        "asset": "BTC", "network": "BTC", "deposits": True, "dryRun": True,
+        **{key: int(value) if key == "confirmations" else value
+           for key, value in (term.split("=") for term in usual.split())}})["confirmations"] == 6
+
+
 def test_a_new_cluster_has_no_mail_and_no_tls(cluster):
     dangers = "backups", "restore", "logins", "markets", "networks", "quotes", "nodes", "mail"
     expect(cluster, *dangers, warning="without TLS")
@@ -121,7 +133,7 @@ def test_a_setup_with_a_mistake_changes_nothing(cluster):
     assert "DOGE" in refused(cluster, *setup(cluster, "DOGE"))
     assert "addressFormat" in refused(cluster, *setup(cluster, "BTC", "addressFormat=segwat"))
     for file in (token, "/proc/none/token"):
-        assert str(file) in refused(cluster, *setup(cluster, "BTC")[:-1], file)
+        assert str(file) in refused(cluster, *setup(cluster, "BTC", file=file))
     assert token.read_text() == before
     assert ok(cluster, "network", "list")["networks"] == ok(cluster, "person", "list")["people"] == []
 

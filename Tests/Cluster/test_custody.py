@@ -11,7 +11,7 @@ from decimal import Decimal
 
 import pytest
 import wallets
-from castle import BUILD, Cluster, Refused, Unanswered, until
+from castle import BUILD, OPEN, Cluster, Refused, Unanswered, until
 from money import COLD, Owner, open_money
 from people import Clock, Operator
 from wallets import BLOCK
@@ -248,7 +248,7 @@ def exctl(venue, operator, *arguments):
 
 
 def test_two_people_look_at_a_large_withdrawal(venue):
-    venue.post("networks", asset="USDT", network="BTC", withdrawals=True, oneMax="1000")
+    venue.post("networks", asset="USDT", network="BTC", withdrawals=True, oneMax="1000", confirmations=1, **OPEN)
     venue.post("allowances", asset="USDT", level=0, amount="100000")
     owner = venue.customer("emil", USDT=5000)
     looking = []

@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 import pytest
 from browser import customer
-from castle import Cluster, Refused, exchange
+from castle import OPEN, Cluster, Refused, exchange
 from people import Clock, Operator
 
 
@@ -66,7 +66,7 @@ def test_a_customer_is_found_by_each_identifier_before_and_after_a_restart(venue
     ada.send("PUT", "profile", {"name": "Ada Byron"})
     assert search(venue, "byron") == [(account, "name")]
     ada.send("PUT", "profile", {"name": "Ada Lovelace"})
-    post(venue, "networks", asset="BTC", network="BTC", deposits=True, confirmations=1)
+    post(venue, "networks", asset="BTC", network="BTC", deposits=True, confirmations=1, **OPEN)
     post(venue, "custody/addresses", network="BTC", addresses=["bc1qada"])
     ada.send("GET", "deposits/address?asset=BTC")
     post(venue, "custody/deposits", network="BTC", txId="ab" * 32, address="bc1qada", asset="BTC", amount="2",
@@ -133,7 +133,7 @@ def test_lists_are_paged_without_gaps(venue):
 def test_a_deposit_without_a_tag_is_credited_once(venue):
     owner = venue.customer("untagged")
     venue.customer("other")
-    post(venue, "networks", asset="USDT", network="TON", deposits=True, sharedAddress="shared", confirmations=1)
+    post(venue, "networks", asset="USDT", network="TON", deposits=True, sharedAddress="shared", confirmations=1, **OPEN)
     deposit = {"asset": "USDT", "network": "TON", "txId": "cd" * 32, "amount": "5"}
     assert not post(venue, "deposits/assign", **deposit, account="untagged")["repeated"]
     assert post(venue, "deposits/assign", **{**deposit, "txId": "0x" + "CD" * 32}, account="untagged")["repeated"]
@@ -178,7 +178,7 @@ def test_deposits_without_a_tag_are_queued_until_they_are_resolved(venue):
 
     venue.customer("sender")
     post(venue, "networks", asset="USDT", network="XLM", deposits=True, sharedAddress="pool", confirmations=2,
-         depositMin="1")
+         depositMin="1", **OPEN)
     report("0xA1", confirmations=0)
     report("dust", amount="0.5")
     report("refill", address="elsewhere")

@@ -35,7 +35,11 @@ def test_a_token_at_scale_2_is_credited_rounded_down_and_paid():
 
 def test_a_deposit_beyond_the_capacity_is_announced_held_and_returned():
     with Cluster(nodes=1) as cluster, Ethereum(cluster) as custody:
-        custody.deposit(custody.account("anna"), 20 * 10**9)
+        # A released deposit does not count towards creditMax, which leaves room for the second.
+        custody.set_terms("USDT", creditMax=str(10**10))
+        first = custody.deposit(custody.account("anna"), 20 * 10**9)
+        custody.mine_blocks()
+        custody.post("deposits/release", id=custody.wait_deposit(first, review="held", reason="creditMax")["id"])
         custody.settle()
         until(30, "no warning", lambda: "86 % of the capacity of USDT" in "".join(exctl(cluster, "health")[1:]))
         assert cluster.metrics(0)['castle_asset_capacity_used_ratio{asset="USDT"}'] == 0.86

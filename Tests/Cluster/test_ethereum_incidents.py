@@ -164,7 +164,9 @@ def test_a_token_that_is_added_later_is_counted_and_paid(custody):
     node.world.pay(node.false_token, address, 2 * 10**6)
     custody.mine_blocks()
     custody.post("assets", name="USDC", scale=8)
-    custody.set_terms("USDC", deposits=True, withdrawals=True, addressFormat="eip55", step="0.000001", exactStep=True)
+    custody.set_terms(
+        "USDC", deposits=True, withdrawals=True, addressFormat="eip55", step="0.000001", exactStep=True,
+        confirmations=1, creditMax="1000000", networkFeeMax="1")
     custody.connector.restart(
         tokens=f"USDT:{node.token}:6, USDC:{node.false_token}:6", collect_min="ETH:1 USDT:5 USDC:5")
     custody.tokens["USDC"] = node.false_token
@@ -264,7 +266,7 @@ def test_the_runbook_replaces_a_stolen_mnemonic_and_shows_the_loss(custody):
     for asset, step in (("ETH", []), ("USDT", ["step=0.000001", "exactStep=on"])):
         ok(cluster, "network", "set", asset, "ETH", "deposits=off", "withdrawals=off")
         terms = "deposits=on", "withdrawals=on", "default=on", "addressFormat=eip55", *step
-        ok(cluster, "network", "set", asset, "ETH2", *terms)
+        ok(cluster, "network", "set", asset, "ETH2", *terms, "confirmations=1", "creditMax=1000000", "networkFeeMax=1")
     custody.mine_blocks()
     custody.dismiss(f"unknown-payment:{theft}")
 

@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from castle import Cluster, Refused
+from castle import LIMITS, Cluster, Refused
 from money import Owner, open_money
 
 SYMBOL = "BTCUSDT"
@@ -65,7 +65,8 @@ def test_disabled_limits_of_assets_with_few_decimals(cluster):
     cluster.admin("POST", "/admin/v1/symbols", {
         "name": "SHAREEUR", "base": "SHARE", "quote": "EUR", "tickSize": "0.01", "stepSize": "1",
         "maxPrice": "0", "maxQuantity": "0"})
-    cluster.admin("POST", "/admin/v1/networks", {"asset": "EUR", "network": "SEPA", "withdrawals": True})
+    cluster.admin("POST", "/admin/v1/networks", {
+        "asset": "EUR", "network": "SEPA", "withdrawals": True, "addressFormat": "iban", **LIMITS})
     open_money(cluster)
     reader = Owner(cluster, "ada").program()
     cluster.wait_shown()

@@ -15,7 +15,7 @@ PAGES = ("users", "audit", "customer-data", "funds")
 
 def manual():
     """The commands of the manual's sections on people and money, in their order."""
-    text = "".join(map(read, PAGES))
+    text = "".join(map(read, PAGES)).replace("\\\n", "")
     return [line for block in re.findall(r"```console\n(.*?)```", text, re.S) for line in block.splitlines()]
 
 
@@ -94,7 +94,7 @@ class Opening:
             self.wallet.turn()
         if command == "exctl login ben" and self.wallet:
             wallets.settle(self.cluster, self.wallet)
-            self.payee = self.ada.enter("btc-demo-mine")
+            self.payee = self.ada.enter(wallets.wallet.new_address("BTC"))
             self.clock.move(DAY)
             self.payment = self.ada.withdraw(self.payee, "0.5")
         if command == "exctl withdrawal list --account c4":

@@ -205,7 +205,8 @@ def test_only_a_user_of_the_package_gets_a_secret(service, tmp_path, folder_owne
              "--admin-token-file", service.folder / "admin.token"]
     for command in [
         [BUILD / "excustody", "mnemonic", "generate", "eth.words"],
-        [BUILD / "exctl", "connector", "setup", "BTC", "BTC", "--service", "btc-1", "--token-file", "token", *admin],
+        [BUILD / "exctl", "connector", "setup", "BTC", "BTC", "--service", "btc-1", "--token-file", "token", *admin,
+         "deposits=off", "withdrawals=off"],
         [BUILD / "exctl", "reserves", "build", "--file", "proof", *admin],
     ]:
         subprocess.run(["unshare", "--mount", "sh", "-c", script, "sh", *command], cwd=tmp_path, check=True)

@@ -9,7 +9,7 @@ from decimal import Decimal
 
 import pytest
 from browser import PASSWORD, Browser, customer
-from castle import Cluster, exchange, until
+from castle import OPEN, Cluster, exchange, until
 from chain import ASSET, CONFIRMATIONS, Custody, full_only
 from ethereum import Ethereum
 from ethereum_chain import new_address
@@ -49,7 +49,7 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
         return [Decimal(one["free"]) for one in ada.send("GET", "wallet")["balances"]]
 
     venue.post("assets", name="EUR")
-    venue.post("networks", **BANK, addressFormat="iban", deposits=True, withdrawals=True, sharedAddress=IBAN)
+    venue.post("networks", **BANK, addressFormat="iban", deposits=True, withdrawals=True, sharedAddress=IBAN, **OPEN)
     ada = customer(venue, "ada@example.com")
     account = str(ada.send("GET", "me")["account"])
     venue.post("deposits/bank", **BANK, amount="5000", txId="in-1", account=account)
@@ -76,8 +76,8 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
 
     ok(venue, "withdrawal", "sent", "paid", "--note", "out-1")
     ok(venue, "restore", "confirm", "Network", "sepa")
-    assert rejection(ada.send, "DELETE", "withdrawals/paid").status == 409
-    ada.send("DELETE", "withdrawals/unpaid")
+    assert {rejection(ada.send, "DELETE", f"withdrawals/{name}").status for name in ("paid", "unpaid")} == {409}
+    ok(venue, "withdrawal", "cancel", "unpaid")
     assert free() == [2057] and steps(venue) == ["access", "manual"]
 
 
@@ -146,7 +146,8 @@ def test_reconcile_ends_the_hold_only_once_paid_withdrawals_are_claimed(tmp_path
         custody.restore_parts(castle=backup)
         assert "after a restore" in refused(cluster, "withdrawal", "cancel", paid)
         reconciled(custody)
-        assert steps(cluster) == ["access", "manual"] and custody.withdrawal(paid)["state"] in ("sending", "sent")
+        assert steps(cluster) == ["access", "manual"] and custody.withdrawal(paid)["state"] == "sent"
+        assert "a connector has sent" in refused(cluster, "withdrawal", "fail", paid)
         custody.connector.start()
         custody.check()
 
@@ -175,7 +176,7 @@ def test_reconcile_does_not_claim_a_signed_withdrawal_that_has_failed(tmp_path):
 @full_only
 def test_a_network_stays_held_while_it_has_an_asset_that_the_connector_does_not_serve(tmp_path):
     with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, address_stock=2) as custody:
-        custody.post("networks", asset="USDT", network=ASSET, withdrawals=True)
+        custody.post("networks", asset="USDT", network=ASSET, withdrawals=True, confirmations=1, **OPEN)
         custody.back_up(tmp_path / "backup")
         custody.connector.kill()
         custody.restore(tmp_path / "backup")

@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 from browser import Browser, customer, invite
-from castle import Refused
+from castle import LIMITS, Refused
 from people import PASSWORD, Operator
 from restorable import Restorable
 from test_bank import IBAN
@@ -52,7 +52,7 @@ def test_a_lost_invitation_and_reference_name_nobody_but_kept_ones_still_work(ve
     def book(tag):
         return venue.post("deposits/bank", **BANK, amount="8000", txId=tag, reference=tag)
 
-    venue.post("networks", **BANK, addressFormat="iban", deposits=True, default=True, sharedAddress=IBAN)
+    venue.post("networks", **BANK, addressFormat="iban", deposits=True, default=True, sharedAddress=IBAN, **LIMITS)
     kept_link, kept_tag = invite(venue, "kept@example.com"), reference(customer(venue, "ada@example.com"))
     venue.save()
     lost_link, lost_tag = invite(venue, "lost@example.com"), reference(customer(venue, "gone@example.com"))

@@ -10,7 +10,7 @@ from decimal import Decimal
 
 import requests
 from browser import PASSWORD, Browser
-from castle import Refused
+from castle import LIMITS, Refused
 from test_bank import IBAN
 from test_identity import start_check
 
@@ -78,7 +78,7 @@ class Bank:
         self.venue, self.statement = venue, []
         venue.post("assets", name="EUR")
         venue.post("networks", **BANK, addressFormat="iban", deposits=True, withdrawals=True, default=True,
-                   sharedAddress=IBAN)
+                   sharedAddress=IBAN, **LIMITS)
 
     def add(self, person, amount, note):
         self.statement.append(Line(f"bank{len(self.statement):04}", person, amount, note))

@@ -88,7 +88,7 @@ import Testing
       """
     ).castle
     #expect(failure(castle.unusedAddresses).contains("'unused' is \(count)"))
-    #expect(failure(castle.confirmationsNeeded).contains("'confirmations' is \(count)"))
+    #expect(failure { try BitcoinTerms(castle.terms()) }.contains("'confirmations' is \(count)"))
     #expect(failure(castle.workList).contains("'output' is \(count)"))
   }
 

@@ -15,6 +15,7 @@ import Wire
     (network.fee, network.withdrawalMin, network.withdrawalMax, network.step) = (2, 10, 5_000, 5)
     (network.autoApprovalMax, network.singleApprovalMax) = (100, 1_000)
     (network.confirmations, network.depositMin) = (3, 4)
+    (network.creditMax, network.networkFeeMax) = (Amounts.amountMax, Amounts.amountMax)
     (network.addressPattern, network.tagPattern) = ("[a-z0-9]+", "[0-9]+")
     return network
   }()

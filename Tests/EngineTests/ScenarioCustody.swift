@@ -89,6 +89,7 @@ extension ScenarioVenue {
       case "step": network.step = try tokens.amount(asset.scale)
       case "alone": network.autoApprovalMax = try tokens.amount(asset.scale)
       case "one": network.singleApprovalMax = try tokens.amount(asset.scale)
+      case "credit": network.creditMax = try tokens.amount(asset.scale)
       case "least": network.depositMin = try tokens.amount(asset.scale)
       case "confirmations": network.confirmations = UInt16(try tokens.number())
       case "shared": network.sharedAddress = try tokens.word("an address")

@@ -217,7 +217,7 @@ def test_the_connector_credits_a_deposit(castle, venue):
         chain.create()
         castle.exctl("asset", "add", "LTC")
         castle.exctl("network", "set", "LTC", "LTC", "deposits=on", "default=on", "confirmations=1",
-                     "addressFormat=segwit:rltc")
+                     "addressFormat=segwit:rltc", "creditMax=1000", "networkFeeMax=1")
         token = castle.exctl("service", "create", "ltc-1", "--role", "custody")["token"]
         castle.exctl("connector", "bind", "ltc-1", "LTC")
         castle.set_secret("ltc", {"token": token, "rpc-cookie": chain.cookie.read_text()})

@@ -91,7 +91,7 @@ def assign_untagged_deposit(r, wallet):
     shared = {"network": "SHARED", "asset": "ETH"}
     r.admin("POST", "networks", {
         **shared, "deposits": True, "needsTag": True, "sharedAddress": "shared", "tagPattern": "[0-9]+",
-        "confirmations": 1})
+        "confirmations": 1, "addressPattern": ".+", "creditMax": "1000", "networkFeeMax": "1"})
     report = {**shared, "txId": "untagged", "output": 0, "amount": "1"}
     assert r.send("POST", "custody/deposits", {**report, "address": "shared", "confirmations": 1})[0] == 404
     tag = wallet.customer.send("GET", "deposits/address?asset=ETH&network=SHARED")["tag"]

@@ -79,7 +79,8 @@ def configuration(r):
         "movementsMax": 1_000_000})
     r.admin("POST", "networks", {
         "asset": "BTC", "network": "BTC", "deposits": True, "withdrawals": True, "default": True, "fee": "0.0001",
-        "min": "0.001", "aloneMax": "1", "oneMax": "5", "confirmations": 2, "addressPattern": "bc1[a-z0-9]+"})
+        "min": "0.001", "aloneMax": "1", "oneMax": "5", "confirmations": 2, "addressPattern": "bc1[a-z0-9]+",
+        "creditMax": "1000", "networkFeeMax": "1"})
     r.admin("POST", "allowances", {"asset": "BTC", "levels": [{"level": 0, "amount": "3"}]})
     r.admin("POST", "notice", {"text": "Maintenance on Sunday.", "until": "2098-06-01T06:30"})
     r.admin("POST", "notice", {
@@ -187,7 +188,7 @@ def going_live(r):
     r.admin("POST", "verification", {"token": link_of(una).split("=")[1]}, kyc)
     r.admin("POST", "networks", {
         **bank, "addressFormat": "iban", "sharedAddress": iban, "deposits": True, "withdrawals": True, "dryRun": False,
-        "step": "0.01", "exactStep": True})
+        "step": "0.01", "exactStep": True, "creditMax": "100000"})
     tag = una.send("GET", "deposits/address?asset=USDT&network=SEPA")["tag"]
     account = r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "1", "reference": tag})["account"]
     r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "2", "account": account})
@@ -198,7 +199,7 @@ def going_live(r):
     r.record("admin", "GET", "openapi.json", None)
     r.lines |= with_keys("output exctl connector setup", ok(
         r.cluster, "connector", "setup", "USDT", "EVM", "--token-file", r.cluster.folder / "evm.token", "fee=1",
-        "min=10", "confirmations=1", "addressFormat=eip55", "--service", "evm"))
+        "min=10", "confirmations=1", "addressFormat=eip55", "creditMax=1000", "networkFeeMax=1", "--service", "evm"))
 
 
 def service_lines(document):

@@ -32,7 +32,7 @@ def set_up(release: Release, node: StoredEthereum) -> StoredConnector:
     for asset in ("ETH", "XUSD"):
         cluster.run(
             "connector", "setup", asset, "EVM", "--service", "eth-1", "--token-file", "eth.token", "confirmations=1",
-            "addressFormat=eip55")
+            "addressFormat=eip55", "creditMax=1000000", "networkFeeMax=1")
     release.tokens["eth-1"] = (folder / "eth.token").read_text().strip()
     subprocess.run([BUILD / "excustody", "mnemonic", "generate", folder / "eth.words"], check=True, capture_output=True)
     hot, gas = (derive((folder / "eth.words").read_text().strip(), account).address for account in (1, 2))

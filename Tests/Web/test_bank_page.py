@@ -17,7 +17,8 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     venue.change("assets", {"name": "EUR"})
     venue.change("networks", {
         "asset": "EUR", "network": "SEPA", "addressFormat": "iban", "sharedAddress": OWN, "deposits": True,
-        "withdrawals": True, "default": True, "fee": "1", "step": "0.01", "oneMax": "1000", "holder": "Burg <GmbH>"})
+        "withdrawals": True, "default": True, "fee": "1", "step": "0.01", "oneMax": "1000", "holder": "Burg <GmbH>",
+        "creditMax": "100000"})
     venue.change("allowances", {"asset": "EUR", "level": 0, "amount": "1000"})
     zoe = Owner(cluster, "zoe", venue.clock)
     *treasurers, support = (

@@ -34,7 +34,7 @@ def cluster() -> Iterator[Cluster]:
         open_money(cluster)
         post("policy", signUp="approval")
         post("networks", asset="ETH", network="ETH", deposits=True, withdrawals=True, sharedAddress="shared",
-             creditMax="5", confirmations=1, tagPattern="C[0-9]+")
+             creditMax="5", confirmations=1, tagPattern="C[0-9]+", networkFeeMax="1", addressPattern=".+")
         tag = cluster.admin("GET", "/admin/v1/customers/taker")["addresses"][0]["tag"]
         for digit, amount in (("a", "7"), ("b", "8"), ("c", "9")):
             post("custody/deposits", network="ETH", txId=digit * 64, address="shared", tag=tag, asset="ETH",

@@ -232,7 +232,7 @@ def no_litecoin_addresses(venue: Venue, owner: Owner) -> None:
     venue.change("assets", {"name": "LTC"})
     venue.change("networks", {
         "asset": "LTC", "network": "LTC", "deposits": True, "default": True, "confirmations": 2,
-        "addressPattern": "ltc1[a-z0-9]{20,60}"})
+        "addressPattern": "ltc1[a-z0-9]{20,60}", "creditMax": "1000", "networkFeeMax": "1"})
     venue.cluster.wait_shown()
 
 

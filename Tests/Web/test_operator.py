@@ -189,7 +189,8 @@ def test_money_problems_are_shown_and_resolved(console: Page, demo: tuple[Cluste
         return demo[0].admin("POST", f"/admin/v1/{path}", body)
 
     expect(console.locator(".summary")).to_contain_text("51,000,000 USDT not covered")
-    post("networks", asset="BTC", network="BTC", deposits=True, sharedAddress="shared", tagPattern="C[0-9]+")
+    post("networks", asset="BTC", network="BTC", deposits=True, sharedAddress="shared", tagPattern="C[0-9]+",
+         confirmations=1, creditMax="1000", networkFeeMax="1", addressPattern=".+")
     report = {"network": "BTC", "txId": "ab12", "address": "shared", "tag": "C10014", "asset": "BTC", "amount": "3"}
     post("custody/deposits", **report, confirmations=9)
     post("custody/deposits", **report, confirmations=0)

@@ -10,7 +10,7 @@ from test_retail import look
 def test_the_console_lists_and_confirms_the_steps_after_a_restore(browser, context):
     with Restorable() as cluster:
         bank = {"asset": "USDT", "network": "SEPA"}
-        cluster.post("networks", **bank, addressFormat="iban", withdrawals=True, sharedAddress=IBAN)
+        cluster.post("networks", **bank, addressFormat="iban", withdrawals=True, sharedAddress=IBAN, creditMax="1000")
         cluster.customer("anna", USDT=100)
         cluster.post("withdrawals/request", **bank, account="anna", amount="30", fee="0", address=IBAN, id="out")
         cluster.post("withdrawals/approve", id="out")

@@ -11,7 +11,7 @@ extension Checklist {
 
   mutating func checkFunds(_ model: ReadModel) throws {
     let catalog = model.catalog
-    let open = catalog.networks.filter { $0.takesDeposits || $0.takesWithdrawals }
+    let open = catalog.networks.filter(\.isOpen)
     if !open.contains(where: \.takesDeposits) {
       add(
         .danger, .networks, "No asset can be deposited\(open.isEmpty ? " or withdrawn" : "").",
@@ -57,21 +57,22 @@ extension Checklist {
         .danger, .networks, "\(asset) can be deposited on \(network.name), but not withdrawn.",
         remedy("withdrawals=on"))
     }
-    if network.takesWithdrawals, network.addressFormat.isEmpty {
+    let missing = network.missingTerms
+    if !missing.isEmpty {
       add(
-        .warning, .networks, "Mistyped addresses for \(asset) on \(network.name) are not detected.",
-        remedy("addressFormat=KINDS"))
+        .danger, .networks,
+        "\(asset) on \(network.name) is open without \(missing.joined(separator: ", "))."
+          + (missing == ["addressFormat"]
+            ? ""
+            : " From behaviour version \(Behaviour.requiredLimits), a missing limit allows nothing."),
+        remedy(
+          missing.map { $0 == "addressFormat" ? "\($0)=KINDS" : "\($0)=AMOUNT" }.joined(
+            separator: " ")))
     }
     if network.takesDeposits, network.creditMax > 0, network.depositMin > network.creditMax {
       add(
         .danger, .networks,
         "Every deposit of \(asset) on \(network.name) is held, because depositMin exceeds creditMax.",
-        remedy("creditMax=AMOUNT"))
-    }
-    if network.takesDeposits, network.creditMax == 0 {
-      add(
-        .warning, .networks,
-        "A stolen token could credit any amount of \(asset) on \(network.name).",
         remedy("creditMax=AMOUNT"))
     }
   }

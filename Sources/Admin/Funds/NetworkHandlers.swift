@@ -32,11 +32,14 @@ struct NetworkHandlers: AdminHandlers {
     let (network, isDryRun) = try context.readBody { fields throws(AdminFailure) in
       let asset = try context.asset(in: &fields)
       let name = try fields.networkName()
-      var network = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
+      let old = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
+      var (network, probe) = (old, fields)
       try Self.setSwitches(&network, &fields)
       try setAddresses(&network, &fields)
       try Self.setAmounts(&network, context.catalog.unit(of: asset), &fields)
       try Self.setHolder(&network, &fields)
+      try Self.checkTerms(
+        network, was: old, namesConfirmations: probe.value("confirmations") != nil)
       return (network, try fields.optionalFlag("dryRun") ?? false)
     }
     if isDryRun {
@@ -45,6 +48,29 @@ struct NetworkHandlers: AdminHandlers {
     return context.write(.funds(.setNetwork(network))) { _, w in
       Self.write(network, context.catalog, to: &w)
     }
+  }
+
+  /// Rejects a change that opens a network without its terms, or removes one while it is open. A network that an
+  /// earlier release has opened without them can still be changed and closed.
+  private static func checkTerms(_ new: Network, was old: Network, namesConfirmations: Bool)
+    throws(AdminFailure)
+  {
+    let opens =
+      new.takesDeposits && !old.takesDeposits || new.takesWithdrawals && !old.takesWithdrawals
+    var missing = new.missingTerms.filter { opens || !old.missingTerms.contains($0) }
+    // The stored value does not show whether anyone has chosen 1, so the change that completes the terms must name it.
+    let lacksConfirmations =
+      !old.isOpen && !old.missingTerms.isEmpty && !new.isBank && new.confirmations == 1
+      && !namesConfirmations
+    if lacksConfirmations { missing.insert("confirmations", at: 0) }
+    guard new.isOpen ? !missing.isEmpty : lacksConfirmations && new.missingTerms.isEmpty else {
+      return
+    }
+    let names = missing.map { $0 == "addressFormat" ? "addressFormat or addressPattern" : $0 }
+    throw AdminFailure(
+      400,
+      "\(new.name) cannot be open without these terms: \(names.joined(separator: ", ")); set them too",
+      code: "terms")
   }
 
   private static func setSwitches(

@@ -57,6 +57,8 @@ final class BitcoinConnector: ChainConnector {
   /// The block at which a consolidation was last considered.
   var consolidationBlock = ""
   private var isScaleChecked = false
+  /// The node's first block, as of the last `checkChain`.
+  private var genesis: String?
 
   init(_ settings: BitcoinSettings, chain: BitcoinChain, castle: CastleClient, journal: Journal) {
     (self.settings, self.chain, self.castle, self.journal) = (settings, chain, castle, journal)
@@ -97,6 +99,7 @@ final class BitcoinConnector: ChainConnector {
   func checkChain() throws {
     tip = try chain.tip()
     let genesis = try chain.checkSetup(settings)
+    self.genesis = genesis
     let header = JournalRecord.header(
       asset: settings.asset, network: settings.network, genesis: genesis)
     if journal.state.header == nil { try journal.append(header) }
@@ -143,7 +146,7 @@ final class BitcoinConnector: ChainConnector {
   /// Returns the cluster's `exchangeId`.
   func connectToCastle(preferring preferred: String?) throws -> String {
     let exchange = try castle.connect(preferring: preferred)
-    needed = try castle.confirmationsNeeded()
+    needed = try settings.safeTerms(castle, genesis: genesis).confirmations
     if !isScaleChecked { try castle.readScales() }
     isScaleChecked = true
     return exchange

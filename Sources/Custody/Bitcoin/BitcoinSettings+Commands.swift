@@ -26,7 +26,8 @@ extension BitcoinSettings {
   }
 
   func checkTerms(_ castle: CastleClient) throws -> String {
-    let needed = try castle.confirmationsNeeded()
+    let needed = try safeTerms(castle, genesis: genesis ?? (try? BitcoinChain(self).genesis()))
+      .confirmations
     try castle.readScales()
     return "\(needed) confirmations"
   }

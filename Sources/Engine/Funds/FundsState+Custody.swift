@@ -211,7 +211,9 @@ extension FundsState {
     if let reply = try repeated(.networkFee, id, fee.record, account, shared) { return reply }
     guard fee.amount <= Amounts.amountMax - custody.arrears(fee.asset) else { throw .amountInvalid }
     try checkMovementLimit(users, shared)
-    if network.networkFeeMax > 0, Self.isConnector(actor, users) {
+    if network.networkFeeMax > 0 || shared.isAt(Behaviour.requiredLimits),
+      Self.isConnector(actor, users)
+    {
       let key = EngineRows.bookedFeesKey(fee.asset, fee.network)
       guard fee.amount <= network.networkFeeMax - custody.total(key, at: stamp) else {
         throw .allowanceExceeded

@@ -66,7 +66,7 @@ extension FundsState {
     {
       return "noTransaction"
     }
-    guard network.creditMax > 0 else { return nil }
+    guard network.creditMax > 0 || shared.isAt(Behaviour.requiredLimits) else { return nil }
     let credited = custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
     return deposit.amount > network.creditMax - credited ? "creditMax" : nil
   }

@@ -51,9 +51,9 @@ public struct Network: Hashable, Sendable {
   /// The kinds of address whose checksum is enforced, such as `segwit:bc,base58check:0`, in at most `patternMax`
   /// bytes. If empty, only `addressPattern` applies.
   public var addressFormat = ""
-  /// The sum of deposits per 24 hours that is credited without an operator's release. 0 means no limit.
+  /// The sum of deposits per 24 hours that is credited without an operator's release.
   public var creditMax: Int64 = 0
-  /// The sum of network fees per 24 hours that connectors may book. 0 means no limit.
+  /// The sum of network fees per 24 hours that connectors may book.
   public var networkFeeMax: Int64 = 0
   /// Whether deposits and withdrawals wait for the verdict of the screening endpoint.
   public var isScreened = false
@@ -72,6 +72,17 @@ public struct Network: Hashable, Sendable {
   /// Whether the network uses a setting that requires `Behaviour.chainCustody`.
   package var hasCustodyTerms: Bool {
     !addressFormat.isEmpty || creditMax != 0 || networkFeeMax != 0 || isScreened
+  }
+
+  package var isOpen: Bool { takesDeposits || takesWithdrawals }
+
+  /// The admin API's names of the terms that an open network needs, but this one lacks.
+  package var missingTerms: [String] {
+    let terms = [
+      ("creditMax", creditMax == 0), ("networkFeeMax", networkFeeMax == 0 && !isBank),
+      ("addressFormat", addressFormat.isEmpty && addressPattern.isEmpty),
+    ]
+    return terms.filter(\.1).map(\.0)
   }
 
   /// Returns whether a fee, or the amount of an operator's withdrawal, satisfies `hasExactStep`.

@@ -254,6 +254,9 @@ public enum Behaviour {
   /// A closed customer's login name and linked identity can be used for another account.
   @inlinable public static var releasedNames: UInt32 { 24 }
 
+  /// A network without `creditMax` holds every deposit, and one without `networkFeeMax` takes no fee from a connector.
+  @inlinable public static var requiredLimits: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -71,6 +71,7 @@ extension World {
     network.withdrawalMin = 2
     (network.autoApprovalMax, network.singleApprovalMax) = (1_000, 3_000)
     network.confirmations = 2
+    network.creditMax = Amounts.amountMax
     return network
   }
 

@@ -18,7 +18,8 @@ extension ConnectorCommand {
         "Create an asset's network and its connector's token and binding, and print the configuration.",
       discussion: """
         A new network takes deposits and withdrawals unless you say otherwise, and an asset's first network is its \
-        default. For a further asset on the same network, name the same service.
+        default. It needs confirmations, creditMax, networkFeeMax and addressFormat; without them, the command \
+        proposes the usual ones for BTC, LTC and ETH. For a further asset on the same network, name the same service.
 
         While a step waits for two-person approval, the command names the proposals and exits with 1. Run it again \
         after their approval. It skips the steps that are done.
@@ -49,6 +50,7 @@ private struct SetupSteps {
   private let command: ConnectorCommand.Setup
   private let client: AdminClient
   private let terms: [NetworkSetting]
+  private let isNew: Bool
   private let service: String
   /// Read before the state, so that a proposal that is approved in between is not made again.
   private let proposals: [JSONValue]
@@ -66,12 +68,43 @@ private struct SetupSteps {
         "'\(command.service)' is not a valid service name; use one such as btc-1")
     }
     (self.command, service) = (command, name.text)
-    terms = try command.terms.map(NetworkSetting.init)
+    let given = try command.terms.map(NetworkSetting.init)
     client = try command.cluster.client()
     proposals = try client.send(.get("proposals"))["proposals"]?.elements ?? []
     networks = try client.send(.get("networks"))["networks"]?.elements ?? []
-    wanted = try client.send(
-      NetworkCommand.set(command.asset, command.network, terms, isDryRun: true))
+    let (asset, network) = (
+      PlainText.trimmed(command.asset).uppercased(), PlainText.trimmed(command.network).uppercased()
+    )
+    let siblings = networks.filter { $0.cell("asset") == asset }
+    isNew = !siblings.contains { $0.cell("network") == network }
+    let switches = isNew ? ["deposits", "withdrawals"] + (siblings.isEmpty ? ["default"] : []) : []
+    terms =
+      try switches.filter { name in !given.contains { $0.name == name } }.map {
+        try NetworkSetting("\($0)=on")
+      } + given
+    do {
+      wanted = try client.send(NetworkCommand.set(asset, network, terms, isDryRun: true))
+    } catch {
+      guard error.errorCode == "terms", let usual = Self.usualTerms(of: asset, on: network) else {
+        throw error
+      }
+      throw CtlFailure(
+        "\(error). On a main chain, the usual ones are: \(usual)", errorCode: "terms")
+    }
+  }
+
+  /// The confirmations last about an hour, and the limits suit a small exchange.
+  private static func usualTerms(of asset: String, on network: String) -> String? {
+    switch (asset, network) {
+    case ("BTC", "BTC"):
+      "confirmations=6 addressFormat=segwit:bc,base58check:0,base58check:5 creditMax=2 networkFeeMax=0.02"
+    case ("LTC", "LTC"):
+      "confirmations=24 addressFormat=segwit:ltc,base58check:48,base58check:50 creditMax=1000 networkFeeMax=1"
+    // excustody reports only finalized blocks.
+    case (_, "ETH"):
+      "confirmations=1 addressFormat=eip55 creditMax=\(asset == "ETH" ? "50" : "AMOUNT") networkFeeMax=1"
+    default: nil
+    }
   }
 
   mutating func run() throws -> String {
@@ -147,13 +180,7 @@ private struct SetupSteps {
     let step = "network \(network) of \(asset)"
     if networks.contains(wanted) { return printError("\(step): exists\n") }
     if isProposed(step, "network.set", ["asset": asset, "network": network]) { return }
-    let siblings = networks.filter { $0.cell("asset") == asset }
-    let isNew = !siblings.contains { $0.cell("network") == network }
-    let defaults = try (["deposits", "withdrawals"] + (siblings.isEmpty ? ["default"] : []))
-      .filter { name in isNew && !terms.contains { $0.name == name } }.map {
-        try NetworkSetting("\($0)=on")
-      }
-    _ = try send(isNew ? "new \(step)" : step, NetworkCommand.set(asset, network, defaults + terms))
+    _ = try send(isNew ? "new \(step)" : step, NetworkCommand.set(asset, network, terms))
   }
 
   private mutating func bind(_ person: String) throws {

@@ -16,7 +16,8 @@ struct NetworkCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "set", abstract: "Add a network to an asset, or change its settings.",
       discussion: """
-        Omitted settings are unchanged.
+        Omitted settings are unchanged. To open, a network needs confirmations, creditMax, networkFeeMax, and \
+        addressFormat or addressPattern. A bank needs only creditMax and addressFormat.
 
           deposits, withdrawals  on or off
           default                on: this is the asset's default network

@@ -14,7 +14,8 @@ import Wire
   init() throws {
     admin = try AdminFixture()
     for name in ["BTC", "SIDE"] {
-      let terms = #""deposits":true,"withdrawals":true,"confirmations":2"#
+      let terms =
+        #""deposits":true,"withdrawals":true,"confirmations":2,"creditMax":"1000","networkFeeMax":"100","addressPattern":".+""#
       try #require(
         admin.post("networks", #"{"asset":"BTC","network":"\#(name)",\#(terms)}"#).status == 200)
     }

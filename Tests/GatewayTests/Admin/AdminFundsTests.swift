@@ -12,7 +12,8 @@ import Testing
   init() throws {
     admin = try AdminFixture()
     let terms =
-      #""deposits":true,"withdrawals":true,"fee":"0.0001","min":"0.001","confirmations":2"#
+      #""deposits":true,"withdrawals":true,"fee":"0.0001","min":"0.001","confirmations":2,"#
+      + #""creditMax":"1000","networkFeeMax":"100","addressPattern":".+""#
     let set = admin.post("networks", #"{"asset":"BTC","network":"BTC",\#(terms)}"#)
     try #require(set.status == 200, "\(set.text)")
   }
@@ -49,6 +50,13 @@ import Testing
     (#""network":"BTC","confirmations":0"#, "confirmations must be"),
     (#""network":"BTC","addressPattern":"bc1[""#, "addressPattern"),
     (#""network":"BTC","fees":"1""#, "unknown field fees"),
+    (
+      #""network":"NEW","deposits":true"#,
+      "terms: confirmations, creditMax, networkFeeMax, addressFormat or addressPattern;"
+    ),
+    (#""network":"SEPA","withdrawals":true,"addressFormat":"iban""#, "terms: creditMax;"),
+    (#""network":"BTC","creditMax":"0""#, "terms: creditMax;"),
+    (#""network":"BTC","addressPattern":"""#, "terms: addressFormat or addressPattern;"),
   ])
   func `rejects an invalid network field by name and changes nothing`(
     _ terms: String, _ reason: String
@@ -57,6 +65,35 @@ import Testing
     let response = admin.post("networks", #"{"asset":"BTC",\#(terms)}"#)
     #expect(response.status == 400 && response.text.contains(reason), "\(response.text)")
     #expect(admin.get("networks").text == before)
+  }
+
+  @Test func `a stored network without limits holds deposits, and can be closed but not opened`()
+    throws
+  {
+    var old = Network(asset: AssetID(1), name: "OLD")
+    (old.takesDeposits, old.takesWithdrawals, old.sharedAddress) = (true, true, "pot")
+    try admin.venue.administer(.funds(.setNetwork(old)))
+    func post(_ path: String, _ members: String, as token: String? = nil) -> Response {
+      let body = #"{"asset":"BTC","network":"OLD",\#(members)}"#
+      return token.map { admin.post(path, body, as: $0) } ?? admin.post(path, body)
+    }
+    let (hot, tag) = (try connector("hot"), DepositTag.of(AccountID(1001)))
+    let report = #""txId":"aa","address":"pot","tag":"\#(tag)","amount":"1","confirmations":1"#
+    #expect(field(post("custody/deposits", report, as: hot), "state") == "pending")
+    #expect(field(admin.get("deposits?review=held"), "deposits", "0", "reason") == "creditMax")
+    #expect(
+      field(post("custody/fees", #""txId":"bb","amount":"0.1""#, as: hot), "code") == "feeLimit")
+    #expect(post("networks", #""withdrawals":false,"fee":"0.1""#).status == 200)
+    #expect(field(post("networks", #""withdrawals":true"#), "code") == "terms")
+  }
+
+  @Test func `one confirmation must be named with the terms, but not to open a network again`() {
+    func post(_ members: String) -> Int {
+      admin.post("networks", #"{"asset":"BTC","network":"NEW",\#(members)}"#).status
+    }
+    let terms = #""creditMax":"1","networkFeeMax":"1","addressPattern":".+""#
+    #expect(post(terms) == 400 && post(#"\#(terms),"confirmations":1"#) == 200)
+    #expect([true, false, true].map { post(#""deposits":\#($0)"#) } == [200, 200, 200])
   }
 
   @Test func `lists only non-zero withdrawal limits`() {

@@ -50,6 +50,7 @@ final class FundsFixture {
     network.singleApprovalMax = 150_000_000
     network.confirmations = 2
     network.depositMin = 1_000
+    (network.creditMax, network.networkFeeMax) = (Amounts.amountMax, Amounts.amountMax)
     network.addressPattern = "(bc1|[13])[a-zA-HJ-NP-Z0-9]{25,62}"
     change(&network)
     return network

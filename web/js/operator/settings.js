@@ -20,13 +20,15 @@ const n = words.networks;
 function toggle(one, way) {
   const isOpen = one[way];
   const title = n.ask(isOpen, n.ways[way], `${one.asset}, ${one.network}`);
+  // The API wants a single confirmation stated when a network opens. The row shows it, and the form has required it.
+  const stated = !one.deposits && !one.withdrawals && one.confirmations === 1 ? { confirmations: 1 } : {};
   const link = action(isOpen ? n.close : n.open, () =>
     confirm({
       title,
       text: isOpen ? n.closeText : n.openText,
       yes: isOpen ? n.close : n.open,
       isBad: isOpen,
-      change: () => write('networks', { asset: one.asset, network: one.network, [way]: !isOpen }),
+      change: () => write('networks', { asset: one.asset, network: one.network, [way]: !isOpen, ...stated }),
     }),
   );
   link.setAttribute('aria-label', title);
@@ -63,7 +65,7 @@ async function addNetwork() {
     fields: [
       { name: 'asset', label: n.columns[0], options },
       { name: 'network', label: n.columns[1], kind: 'name' },
-      ...terms({}).map((spec) => ({ ...spec, unitFrom: 'asset', isOptional: true })),
+      ...terms({}).map((spec) => ({ ...spec, unitFrom: 'asset', isOptional: spec.name !== 'confirmations' })),
     ],
     review: 'all',
     effect: ({ asset, network }) =>

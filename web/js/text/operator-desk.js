@@ -452,24 +452,23 @@ const finance = {
 
 const LEVELS = { 0: 'None', 1: '1', 2: '2', 3: '3' };
 const KEEPS = '0 keeps them.';
-const LIMIT = { kind: 'amount', zero: 'No limit' };
 
 const settings = {
   addNetwork: 'Add network',
-  addNetworkText: 'The network starts with deposits and withdrawals closed. Empty fields get their defaults.',
+  addNetworkText: 'The network starts closed. To open, it needs its limits and an address format or pattern.',
   replaces: 'This network already exists. Its terms will be replaced, and it will be closed.',
   networkText: 'The new terms apply to deposits and withdrawals from now on.',
   network: /** @type {Setting[]} */ ([
     { name: 'fee', label: 'Withdrawal fee', kind: 'amount' },
     { name: 'step', label: 'Withdrawal step', kind: 'amount' },
     { name: 'min', label: 'Minimum withdrawal', kind: 'amount' },
-    { name: 'max', label: 'Maximum withdrawal', ...LIMIT, hint: '0 means no limit.' },
+    { name: 'max', label: 'Maximum withdrawal', kind: 'amount', zero: 'No limit', hint: '0 means no limit.' },
     { name: 'aloneMax', label: 'Auto-approval limit', kind: 'amount', hint: 'Per customer in 24 hours.' },
     { name: 'oneMax', label: 'Single-approver limit', kind: 'amount', hint: 'Above it, two operators approve.' },
     { name: 'depositMin', label: 'Minimum deposit', kind: 'amount' },
-    { name: 'confirmations', label: 'Confirmations', kind: 'integer' },
-    { name: 'creditMax', label: 'Automatic credit limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
-    { name: 'networkFeeMax', label: 'Network fee limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
+    { name: 'confirmations', label: 'Confirmations', kind: 'integer', hint: 'For a bank, enter 1.' },
+    { name: 'creditMax', label: 'Automatic credit limit', kind: 'amount', hint: 'In 24 hours. The rest is held.' },
+    { name: 'networkFeeMax', label: 'Network fee limit', kind: 'amount', hint: 'In 24 hours. A bank needs none.' },
     { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'segwit:bc, iban, …' },
     { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },

@@ -24,7 +24,8 @@ class Network:
         staff(
             "POST networks", **self.key, deposits=True, withdrawals=True, default=True, confirmations=1000,
             fee=self.asset(s.one(1, UNITS_MAX // 32)), aloneMax=self.asset(1), depositMin=self.asset(1),
-            **dict.fromkeys(("max", "oneMax", "creditMax", "networkFeeMax"), most), **terms)
+            **dict.fromkeys(("max", "oneMax", "creditMax", "networkFeeMax"), most),
+            **{"addressPattern": PATTERNS[0]} | terms)
         staff("POST allowances", asset=self.asset.name, levels=[{"level": n, "amount": most} for n in range(4)])
         self.connector, self.owner = service(s, "custody"), customer(s)
         names = [network["network"] for network in Admin(s)("GET networks")["networks"]]
