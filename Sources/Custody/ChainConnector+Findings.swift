@@ -17,6 +17,12 @@ extension ChainConnector {
       .filter { ids.insert($0.id).inserted }
   }
 
+  /// The open findings, and those that allow a refund although they are dismissed.
+  private var publishedFindings: [Finding] {
+    openFindings
+      + findings.filter { Finding.allowsRefund(id: $0.id) && $0.isDismissible && isAccepted($0) }
+  }
+
   func isAccepted(_ finding: Finding) -> Bool {
     journal.state.isAccepted(finding.kind, finding.subject, finding.part)
   }
@@ -24,7 +30,12 @@ extension ChainConnector {
   /// Adds a finding to the current round.
   func note(_ kind: Finding.Kind, _ subject: String, part: String = "", _ text: String) {
     // A payment can fail in many ways, and dismissing one of them must not hide the others.
-    let part = kind == .payment ? Hex.encode(CRC32C.of(Array(text.utf8))) : part
+    var part = part
+    if kind == .payment {
+      part =
+        text.hasSuffix(Finding.refundRemedy)
+        ? Finding.refundable : Hex.encode(CRC32C.of(Array(text.utf8)))
+    }
     findings.append(Finding(kind: kind, subject: subject, part: part, text: text))
   }
 
@@ -79,13 +90,23 @@ extension ChainConnector {
     return Dictionary(stored.map { ($0.id, $0) }) { first, _ in first }
   }
 
-  /// Makes Castle's list of the network's findings equal to the open ones.
+  /// Updates only the findings in Castle that allow a refund, which operators make while the connector is stopped.
+  func publishRefunds() throws {
+    let open = publishedFindings.filter { Finding.allowsRefund(id: $0.id) }
+    for old in try castle.findings().map(\.id)
+    where Finding.allowsRefund(id: old) && !open.contains(where: { $0.id == old }) {
+      try castle.removeFinding(old)
+    }
+    for finding in open { try castle.report(finding) }
+  }
+
+  /// Makes Castle's list of the network's findings equal to `publishedFindings`.
   func publishFindings() throws {
     // A restored journal must learn again that a withdrawal may have been refunded.
     let stored = try takeDismissals()
     let refunds = [Finding.Kind.unpaid, .neverPaid].map { Finding.id($0, "") + ":" }
     let kept = stored.values.filter { $0.isDismissed && refunds.contains(where: $0.id.hasPrefix) }
-    let open = openFindings.prefix(max(0, Self.publishedMax - kept.count))
+    let open = publishedFindings.prefix(max(0, Self.publishedMax - kept.count))
     for id in Set(stored.keys).subtracting(open.map(\.id) + kept.map(\.id)) {
       try castle.removeFinding(id)
     }

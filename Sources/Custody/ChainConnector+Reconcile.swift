@@ -48,6 +48,7 @@ extension ChainConnector {
     if let unknown = resolutions.accepted.first(where: { !wasAccepted($0) }) {
       throw CustodyError("there is no finding about '\(unknown)' to accept")
     }
+    try publishRefunds()
     if openFindings.isEmpty, journal.state.exchange != exchange {
       try journal.append(.exchange(exchange))
     }

@@ -58,8 +58,17 @@ struct Finding: Hashable {
   /// The name under which an operator dismisses it.
   var id: String { Self.id(kind, subject, part) }
 
-  /// Dismissing a failure would hide that the connector is not working.
-  var isDismissible: Bool { kind != .failure }
+  /// Dismissing a failure would hide that the connector is not working. Castle needs `reverted` to allow the refund.
+  var isDismissible: Bool { kind != .failure && kind != .reverted }
+
+  /// Castle lets operators refund a sent withdrawal only while it has a finding with such an id.
+  static func allowsRefund(id: String) -> Bool {
+    id.hasPrefix("reverted:") || id.hasSuffix(":\(refundable)")
+  }
+
+  /// The part of a `payment` finding whose remedy is `refundRemedy`.
+  static let refundable = "refundable"
+  static let refundRemedy = "see 'Refund a withdrawal' in the manual"
 
   static func id(_ kind: Kind, _ subject: String, _ part: String = "") -> String {
     [kind.rawValue, subject, part].filter { !$0.isEmpty }.joined(separator: ":").replacing(

@@ -18,7 +18,7 @@ def test_a_booking_is_checked_and_an_equal_id_is_a_repeat(bank):
     for wrong in ("", IBAN[:-1] + "1"):
         assert rejection(bank.post, "networks", **bank.network, sharedAddress=wrong).status == 400
     assert "depositMin" in str(rejection(bank.book, ada, "TX-1", 1).body)
-    assert "decimals" in str(rejection(bank.book, ada, "TX-1", "10.005").body)
+    assert "decimals" in str(rejection(bank.book, ada, "TX-1", "10.0051").body)
     mistyped = f"{ada.tag[:-1]}{(int(ada.tag[-1]) + 1) % 10}"
     assert "typo" in str(rejection(bank.book, ada, "TX-1", reference=mistyped).body)
     assert [bank.book(ada, typed)["repeated"] for typed in ("TX-1", " TX-1\t")] == [False, True]
@@ -79,7 +79,15 @@ def test_another_output_does_not_credit_a_transfer_again(bank):
     assert bank.balance(ada) == 140
 
 
-def test_a_second_withdrawal_or_a_debit_with_one_bank_id_gets_a_warning(bank):
+def test_a_booking_does_not_contradict_a_report_without_a_reference(bank):
+    ada = bank.customer("ada")
+    assert rejection(bank.report, ada, "TX-1", tag="").status == 404
+    assert rejection(bank.book, ada, "TX-1", 1000).body["code"] == "mismatch"
+    assert rejection(bank.report, ada, "TX-1", tag="", gone=True).status == 404
+    assert rejection(bank.book, ada, "TX-1").body["code"] == "gone" and bank.balance(ada) == 0
+
+
+def test_a_second_withdrawal_or_a_debit_with_one_bank_id_is_questioned(bank):
     ada, warnings = bank.customer("ada"), []
     bank.book(ada, "TX-1")
     for name in ("first", "second"):
@@ -88,7 +96,11 @@ def test_a_second_withdrawal_or_a_debit_with_one_bank_id_gets_a_warning(bank):
             bank.post(f"withdrawals/{step}", id=name)
         warnings.append(bank.post("withdrawals/confirm", id=name, txId="OUT-1").get("warning", ""))
     assert warnings[0] == "" and "withdrawal first has the transaction id OUT-1 too" in warnings[1]
-    code, _, error = exctl(bank.cluster, "withdrawal", "create", ada.account, "EUR", "10", "--id", "OUT-1")
+    code, _, error = exctl(bank.cluster, "withdrawal", "create", ada.account, "EUR", "10", "--id", "out-1")
+    assert code != 0 and "has paid withdrawal" in error and bank.balance(ada) == 80
+    bob = bank.customer("bob")
+    bank.book(bob, "TX-2")
+    code, _, error = exctl(bank.cluster, "withdrawal", "create", bob.account, "EUR", "10", "--id", "OUT-1")
     assert code == 0 and "has the transaction id OUT-1 too" in error
 
 

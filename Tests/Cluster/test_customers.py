@@ -220,7 +220,7 @@ def test_an_assignment_must_agree_with_the_latest_report(venue):
 
     venue.customer("claimant")
     for asset in ("USDT", "ETH"):
-        post(venue, "networks", asset=asset, network="XRP", deposits=True, sharedAddress="pot", confirmations=1)
+        post(venue, "networks", asset=asset, network="XRP", deposits=True, sharedAddress="pot", confirmations=1, **OPEN)
     report(gone=True)
     assert assign() == assign(txId="0x" + "AB" * 32, evenIfDismissed=True) == (409, "gone")
     report(amount="4")

@@ -15,6 +15,7 @@ from chain import IS_FULL, full_only
 from ethereum import Ethereum
 from ethereum_chain import FINALITY, GWEI, new_address
 from guides import commands
+from market import rejection
 
 STEPS = [
     ("after", "withdrawals/claim"), ("before", "withdrawals/sent"), ("after", "withdrawals/sent"),
@@ -148,17 +149,29 @@ def test_at_most_64_payments_wait_for_finality(custody):
     custody.check()
 
 
-def test_a_withdrawal_that_an_operator_fails_is_cancelled_and_blocks_no_other(custody):
-    names = [custody.withdraw("anna", amount) for amount in (1, 2)]
-    custody.in_pool(names[1])
-    custody.post("withdrawals/fail", id=names[0])
-    del custody.withdrawals[names[0]]
-    custody.wait_round()
+def test_an_operator_cannot_fail_a_sent_withdrawal(custody):
+    name = custody.withdraw("anna", 1)
+    custody.in_pool(name)
+    assert rejection(custody.post, "withdrawals/fail", id=name).code == "connector"
     custody.check()
 
 
+def test_a_withdrawal_that_an_operator_fails_before_the_upgrade_is_cancelled_and_blocks_no_other():
+    cluster = Cluster(nodes=1)
+    with cluster.environment(lambda node: {"EXNODE_DRILL_NEWEST_LEVEL": "23"}), cluster, Ethereum(cluster) as custody:
+        custody.fund("anna")
+        names = [custody.withdraw("anna", amount) for amount in (1, 2)]
+        custody.in_pool(names[1])
+        custody.post("withdrawals/fail", id=names[0])
+        del custody.withdrawals[names[0]]
+        custody.wait_round()
+        custody.check()
+
+
 def test_a_held_deposit_stays_on_its_address_until_it_is_returned(custody):
-    custody.set_terms("USDT", creditMax="10")
+    # The limit is for a day, and counts the earlier tests' deposits.
+    credited = sum(amount for _, asset, amount in custody.deposits if asset == "USDT")
+    custody.set_terms("USDT", creditMax=str(credited + 10))
     before, sender = custody.on_chain("USDT", custody.addresses["bert"]), new_address()
     name = custody.node.pay_batch(
         sender, 0, {custody.addresses["bert"]: 50 * 10**6, custody.addresses["anna"]: 6 * 10**6})
@@ -167,7 +180,7 @@ def test_a_held_deposit_stays_on_its_address_until_it_is_returned(custody):
     deposit = custody.wait_deposit(name, review="held")
     assert custody.on_chain("USDT", custody.addresses["bert"]) == before + 50
     assert custody.on_chain("USDT", custody.addresses["anna"]) == 0
-    custody.set_terms("USDT", creditMax="0")
+    custody.open("USDT")
     custody.return_deposit(deposit, sender)
     custody.check()
     assert (custody.on_chain("USDT", sender), custody.on_chain("USDT", custody.addresses["bert"])) == (50, 0)

@@ -30,7 +30,7 @@ KNOWN = {
     "timeZone": {"enum": ["8", "-3:30"]}, "permissions": {"enum": ["SPOT"]}, "coin": {"enum": ["BTC", "USDT"]},
     "network": {"enum": ["BTC"]}}
 # With those of these that it takes, each query succeeds.
-PLAIN = {"symbol": "BTCUSDT", "interval": "1m", "spotBNBBurn": "false", "email": "desk"}
+PLAIN = {"symbol": "BTCUSDT", "interval": "1m", "spotBNBBurn": "false", "email": "desk", "transactionType": 0}
 AMOUNTS = {"price": ["20000", "60000", "61000.5"], "qty": ["0.001", "0.5"], "quantity": ["0.001", "0.02"]}
 
 

@@ -133,13 +133,38 @@ struct BankTransferTests {
     #expect(try credit(Self.review("B", .release), restarts: true) == 11)
   }
 
-  @Test func `only treasury books, and only on a bank network`() throws {
+  @Test func `only treasury books, and only on an open network`() throws {
     for user in [ApprovalVenue.support, ApprovalVenue.connector, ApprovalVenue.customer] {
       #expect(try venue.send(Self.book("T", 50), as: user).rejection != nil)
     }
     #expect(try venue.send(Self.book("T", 50), as: ApprovalVenue.treasurer).rejection == nil)
     #expect(
-      venue.world.run(Self.book("U", 50, on: FundsTests.network.name)).rejection == .networkClosed)
+      venue.world.run(Self.book("U", 50, on: "NONE")).rejection == .networkClosed)
+  }
+
+  @Test(arguments: [false, true])
+  func `only an operator refunds a withdrawal that was approved for the bank`(isLocked: Bool) throws
+  {
+    #expect(try venue.send(Self.save(holder: [7]), as: ApprovalVenue.customer).rejection == nil)
+    var pay = FundsTests.pay(World.account(0), 50, "w")
+    pay.network = "SEPA"
+    #expect(try venue.send(.funds(.payOut(pay)), as: ApprovalVenue.customer).rejection == nil)
+    #expect(venue.world.run(ApprovalVenue.move("w", .approved)).rejection == nil)
+    for state in isLocked ? [User.State.locked, .active, .locked, .active] : [] {
+      #expect(
+        venue.world.run(
+          .users(.setUser(SetUser(user: ApprovalVenue.customer, change: .state(state))))
+        ).rejection == nil)
+    }
+    let cancel = MoveWithdrawal(account: World.account(0), id: "w", state: .cancelled)
+    #expect(
+      try venue.send(.moveWithdrawal(cancel), as: ApprovalVenue.customer).rejection
+        == .withdrawalStateRefused)
+    let locked = venue.world.balance(0, World.base).locked
+    // The lock has taken the approval away, because an intruder may have asked for the payment.
+    #expect((venue.world.run(ApprovalVenue.move("w", .failed)).rejection != nil) == isLocked)
+    if isLocked { #expect(venue.world.run(ApprovalVenue.move("w", .rejected)).rejection == nil) }
+    #expect(venue.world.balance(0, World.base).locked == locked - 50)
   }
 
   @Test func `a withdrawal copies its holder, also after a restart`() throws {

@@ -79,7 +79,7 @@ private struct InsiderCommands {
     let withdrawal = pick(ApprovalVenue.withdrawals)
     let movement = ManualMovement(account: from, asset: World.base, amount: 10, id: id)
     var network = FundsTests.network
-    network.sharedAddress = "thief"
+    (network.sharedAddress, network.creditMax, network.networkFeeMax) = ("thief", 0, 0)
     var exact = network
     (exact.fee, exact.hasExactStep) = (0, true)
     var named = FundsTests.pay(from, 10, id)

@@ -274,6 +274,8 @@ struct NaiveFunds {
     } else if old.state == .sending, move.state == .sent {
       // An operator settles a connector's claim only by naming its transaction.
       try check(move.note != "", or: .claimedByOther)
+    } else if old.state == .sent, move.state == .failed {
+      try check(old.connector == .nobody, or: .contradictsConnector)
     }
     if move.note != "" || move.state == .sent {
       withdrawals[place].note = move.note

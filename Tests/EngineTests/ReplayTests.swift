@@ -70,7 +70,8 @@ import Wire
   func `a stored case has its recorded digests at each version`(stored: ReplayCase) throws {
     #expect(!stored.recorded.isEmpty)
     for (version, digests) in stored.recorded {
-      #expect(try stored.digests(at: version) == digests, "version \(version)")
+      let found = try stored.digests(at: version)
+      #expect(found == digests, "version \(version)")
     }
   }
 

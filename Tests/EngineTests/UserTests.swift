@@ -167,6 +167,8 @@ import Wire
       var world = World()
       world.begin()
       _ = Self.users(&world)
+      // A lock revokes younger keys.
+      world.stamp += 8 * 86_400_000_000
       world.run(.users(.setUser(SetUser(user: UserID(4), change: .state(.locked)))))
       world.exchange.injector = BugInjector(bug)
       let reply = world.run(World.limit(0, .buy, 100, at: 10_000, id: "a"))

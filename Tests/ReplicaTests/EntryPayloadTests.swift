@@ -154,7 +154,7 @@ import Wire
   @Test func `the status report of release 0.6 has no run time`() throws {
     var expected = Self.statusReport
     expected.release = ReleaseRecord()
-    #expect(try NodeStatusReport(decoding: Self.statusReport.encoded.dropLast(12)) == expected)
+    #expect(try NodeStatusReport(decoding: Self.statusReport.encoded.dropLast(16)) == expected)
   }
 
   @Test func `fields that newer binaries add to a status report are ignored`() throws {

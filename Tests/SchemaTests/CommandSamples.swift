@@ -194,6 +194,7 @@ extension Sample {
       command("deposit", .deposit(movement)), command("withdraw", .withdraw(movement)),
       command("transfer", .transfer(transfer)),
       command("requestWithdrawal", .requestWithdrawal(request)),
+      command("requestWithdrawal.tag", .requestWithdrawal(V.with(request) { $0.tag = "tag" })),
       command("moveWithdrawal", .moveWithdrawal(move)),
       command(
         "setCountdown.session",

@@ -28,7 +28,7 @@ import Testing
     "exsim": ["Simulator", "Glibc"],
     "Gateway": [
       "Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "CPCRE2",
-      "Synchronization",
+      "Synchronization", "Swift",
     ],
     "BinanceAPI": [
       "Gateway", "Reserves", "Market", "Schema", "Support", "Wire", "Synchronization",

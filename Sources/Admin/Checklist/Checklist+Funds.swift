@@ -34,6 +34,15 @@ extension Checklist {
     for asset in catalog.assets where outbound.contains(asset.id) {
       try checkAllowances(of: asset, model)
     }
+    let approved = try model.withdrawalPage(in: .approved, after: nil, limit: 1) {
+      !catalog.acceptsDestination(of: $0)
+    }
+    for withdrawal in approved.items {
+      add(
+        .danger, .networks,
+        "No connector pays withdrawal \(withdrawal.id), because \(withdrawal.network) does not accept its address or tag.",
+        "Run `exctl withdrawal reject \(withdrawal.id)`.")
+    }
     try checkConnectors(of: open.filter { !$0.isBank }, model)
     let markets = catalog.symbols.filter(\.isOpenOrOpening)
     for asset in catalog.assets where !inbound.contains(asset.id) {

@@ -38,7 +38,7 @@ struct Assignment: Sendable {
   }
 
   /// A reported deposit's id depends on how the connector spelled the transaction id. A bank's id is exact.
-  private var spellings: [String] {
+  var spellings: [String] {
     let plain = TransactionID.normalised(transaction)
     return network.isBank ? [transaction] : [plain, transaction, "0x" + plain, plain.uppercased()]
   }

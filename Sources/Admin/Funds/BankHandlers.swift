@@ -52,7 +52,7 @@ struct BankHandlers: AdminHandlers {
       transaction: transaction)
     return .withState { model in
       try Self.earlierBooking(transfer, model).map(Action.respond)
-        ?? submit(transfer, to: account.name)
+        ?? UntaggedDeposit.check(transfer) { submit(transfer, to: account.name) }
     }
   }
 
@@ -97,8 +97,13 @@ struct BankHandlers: AdminHandlers {
           "\(transfer.transaction) is already booked for \(owner), with other details; check the id, or if that "
             + "booking was wrong, correct \(CorrectedRecord.deposit(id))"))
     }
-    return AdminResponse.object(at: model.appliedIndex) {
-      write(old, owner, isRepeated: true, model, to: &$0)
+    return repeated(old, model)
+  }
+
+  /// Responds to a booking that changes nothing.
+  static func repeated(_ old: Deposit, _ model: ReadModel) -> Response {
+    AdminResponse.object(at: model.appliedIndex) {
+      write(old, model.catalog.accountName(old.account), isRepeated: true, model, to: &$0)
     }
   }
 

@@ -141,7 +141,13 @@ struct CustodyHandlers: AdminHandlers {
         asset: asset.id, amount: try fields.amount(in: context.catalog.unit(of: asset)),
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
-    return context.submit(
+    guard report.isGone else { return submit(report) }
+    // An assigned deposit that is dropped must not return to the queue as confirmed.
+    return note(report, ifKnown: true) { _ in submit(report) }
+  }
+
+  private func submit(_ report: ReportDeposit) -> Action {
+    context.submit(
       .funds(.reportDeposit(report)),
       rejected: { noteVanished(report, $0) ?? noteUntagged(report, $0) },
       then: { reply, index in
@@ -194,12 +200,10 @@ struct CustodyHandlers: AdminHandlers {
     .withState { model in
       guard try UntaggedDeposit.isQueued(report, model) else { return then(nil) }
       return UntaggedDeposit.scan().run { records, model in
-        guard let note = UntaggedDeposit.note(of: report, records, model) else {
-          return .respond(rejected)
+        guard let note = UntaggedDeposit.note(of: report, ifKnown: ifKnown, records, model) else {
+          return then(nil)
         }
-        return context.submit(.users(.note(note))) { _, index in
-          .respond(AdminResponse.at(index, rejected))
-        }
+        return context.submit(.users(.note(note))) { _, index in then(index) }
       }
     }
   }

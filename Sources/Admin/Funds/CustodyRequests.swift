@@ -100,6 +100,14 @@ extension AdminFields {
 }
 
 extension Network {
+  /// Rejects a destination that a customer could not withdraw to.
+  func require(address: String, tag: String) throws(AdminFailure) {
+    try requireFormat(address)
+    do throws(FundsRejection) { try check(address: address, tag: tag) } catch {
+      throw AdminFailure(400, error.error.message)
+    }
+  }
+
   /// Rejects an address that does not have the network's format.
   func requireFormat(_ address: String) throws(AdminFailure) {
     guard !rejectsAsZero(address) else {

@@ -45,7 +45,7 @@ struct DepositReviewHandlers: AdminHandlers {
       var review = review
       review.address = network.normalised(address: review.address)
       do throws(FundsRejection) {
-        try network.check(newAddress: review.address, tag: review.tag)
+        try network.check(address: review.address, tag: review.tag)
       } catch {
         return .respond(AdminResponse.error(AdminFailure(400, error.error.message)))
       }

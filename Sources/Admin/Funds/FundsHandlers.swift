@@ -43,9 +43,35 @@ struct FundsHandlers: AdminHandlers {
           w.field(warning: warning)
         }, proposed: { $1.field(warning: warning) })
     }
-    guard !deposit, context.catalog.networks.contains(where: { $0.asset == asset.id && $0.isBank })
-    else { return book(nil) }
-    return SharedBankID(funds.id, asset: asset.id, withdrawal: nil).warning(then: book)
+    let networks = context.catalog.networks.filter { $0.asset == asset.id }
+    let transaction = TransactionID.normalised(funds.id)
+    @Sendable func conflict(_ problem: String) -> Action {
+      .respond(AdminResponse.error(AdminFailure(409, problem)))
+    }
+    if deposit {
+      guard networks.contains(where: { !$0.sharedAddress.isEmpty }) else { return book(nil) }
+      return UntaggedDeposit.scan().run { records, model in
+        let isReported = UntaggedDeposit.latest(records).contains {
+          $0["asset"] == asset.name
+            && ($0.id == funds.id || TransactionID.normalised($0["transaction"]) == transaction)
+        }
+        guard try isReported && !model.isDepositBooked(funds.id) else { return book(nil) }
+        return conflict(
+          "a connector has reported \(funds.id) without a valid tag; assign it on the console's Reviews page"
+        )
+      }
+    }
+    guard !networks.isEmpty else { return book(nil) }
+    let shared = SharedBankID(funds.id, asset: asset.id, withdrawal: nil)
+    return .withState(failure: AdminResponse.notRead) { model in
+      if let paid = try shared.withdrawal(of: account.id, model), try !model.isDebitBooked(funds.id)
+      {
+        return conflict(
+          "\(funds.id) has paid withdrawal \(paid) of \(account.name), which debits the account; "
+            + "for a further payment in that transaction, use another id")
+      }
+      return networks.contains(where: \.isBank) ? shared.warning(then: book) : book(nil)
+    }
   }
 
   /// Reads the names first, because parsing the amount requires the asset's scale.
@@ -86,7 +112,7 @@ struct FundsHandlers: AdminHandlers {
     }
   }
 
-  /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, id}`, locking
+  /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, tag?, id}`, locking
   /// the amount and fee. The response includes the new `free` balance and `repeated`. Without a
   /// network, an operator pays it by hand.
   func requestWithdrawal() throws(AdminRequestError) -> Action {
@@ -94,7 +120,7 @@ struct FundsHandlers: AdminHandlers {
       let names = (
         account: try fields.accountName("account"), asset: try fields.text("asset")
       )
-      for name in ["amount", "fee", "network", "address", "id"] { _ = fields.value(name) }
+      for name in ["amount", "fee", "network", "address", "tag", "id"] { _ = fields.value(name) }
       return names
     }
     let account = try context.fundsAccount(names.account)
@@ -114,30 +140,49 @@ struct FundsHandlers: AdminHandlers {
         throw fields.invalid(
           "address", "must be 1 to 128 printable ASCII characters without spaces")
       }
-      try context.catalog.network(asset.id, network)?.requireFormat(
-        address)
-      return RequestWithdrawal(
+      var request = RequestWithdrawal(
         account: account.id, asset: asset.id,
         amount: try fields.amount(in: context.catalog.unit(of: asset)), fee: fee,
         network: network, address: address, id: try fields.movementID())
+      request.tag = try fields.word("tag", 0...CommandCodec.Limit.address)
+      return request
     }
     let write = context.write(.requestWithdrawal(request)) { reply, w in
       w.field("account", account.name)
       w.field("fee", decimal: request.fee, scale: Int(asset.scale))
       Self.write(asset, request.amount, request.id, reply, to: &w)
     }
-    guard !request.network.isEmpty, context.catalog.network(asset.id, request.network) == nil else {
-      return write
-    }
-    // Where connectors pay the asset, none of them would take this withdrawal. Elsewhere the name is only a label.
+    guard !request.network.isEmpty else { return write }
     return .withState { model in
-      let served = Set(try model.wallets(of: asset.id).map(\.network)).sorted()
-      guard try !served.isEmpty && model.withdrawal(request.id) == nil else { return write }
-      let problem =
-        "network must be a network of \(asset.name), such as \(served[0]), not '\(request.network)'; "
-        + "omit it to pay by hand"
+      // A repeat must get the engine's answer, even if the terms have changed since.
+      guard let problem = try Self.problem(of: request, asset, model),
+        try model.withdrawal(request.id) == nil
+      else { return write }
       return .respond(AdminResponse.error(AdminFailure(400, problem)))
     }
+  }
+
+  /// Applies a customer's checks. An operator may go below the minimum, to pay out what is left of an account.
+  private static func problem(of request: RequestWithdrawal, _ asset: AssetInfo, _ model: ReadModel)
+    throws -> String?
+  {
+    guard let network = model.catalog.network(asset.id, request.network) else {
+      // Where connectors pay the asset, none of them would take this withdrawal. Elsewhere the name is only a label.
+      return try model.wallets(of: asset.id).map(\.network).min().map {
+        "network must be a network of \(asset.name), such as \($0), not '\(request.network)'; omit it to pay by hand"
+      }
+    }
+    do throws(AdminFailure) {
+      try network.require(address: request.address, tag: request.tag)
+    } catch {
+      return error.message
+    }
+    guard Int128(request.amount) + Int128(request.fee) > Int128(network.withdrawalMax) else {
+      return nil
+    }
+    let most = CommandFields.decimal(network.withdrawalMax, scale: Int(asset.scale))
+    return
+      "amount and fee exceed \(most), the max of \(network.name); split the withdrawal, or raise max"
   }
 
   func approve() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .approved) }

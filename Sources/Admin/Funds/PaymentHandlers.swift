@@ -37,11 +37,16 @@ struct PaymentHandlers: AdminHandlers {
       let page = try model.payments(
         in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
         limit: query.limit, where: isWanted)
+      // A reconciling connector must see the withdrawals that it has paid under earlier terms.
+      let payable = page.items.filter {
+        $0.state != .approved || reconciled.contains($0.network)
+          || catalog.acceptsDestination(of: $0)
+      }
       let claims = (query.isEmpty ? [WithdrawalState.sending, .sent] : []).flatMap {
         model.paymentIDs(in: $0, where: isWanted)
       }
       return try SteppedList<Withdrawal, Int>(name: "withdrawals") {
-        [first = page.items] model, start, limit in
+        [first = payable] model, start, limit in
         let ids = claims.dropFirst(start ?? 0).prefix(limit)
         // A claim may have ended since the first step.
         let found = try ids.compactMap(model.withdrawal).filter {
@@ -70,8 +75,13 @@ struct PaymentHandlers: AdminHandlers {
       guard let withdrawal = try model.withdrawal(id) else {
         return .respond(AdminResponse.rejected(.withdrawalUnknown))
       }
-      guard withdrawal.isPaidByHand else { return claim(id) }
-      return .respond(AdminResponse.error(AdminFailure(409, byHand)))
+      if withdrawal.isPaidByHand { return .respond(AdminResponse.error(AdminFailure(409, byHand))) }
+      guard withdrawal.state == .approved, !model.catalog.holdsWithdrawals(on: withdrawal.network),
+        !model.catalog.acceptsDestination(of: withdrawal)
+      else { return claim(id) }
+      let problem =
+        "\(withdrawal.network) does not accept the address or tag of withdrawal \(id); an operator must reject it"
+      return .respond(AdminResponse.error(AdminFailure(409, problem)))
     }
   }
 

@@ -1,6 +1,6 @@
 // SharedBankID: finds another withdrawal that has the same transaction id of a bank.
 //
-// This is only a warning, because a bank can give one id to a batch of payments.
+// Across accounts this is only a warning, because a bank can give one id to a batch of payments.
 // Not here: the ids of deposits (Engine's FundsState+BankTransfers).
 
 import Gateway
@@ -33,16 +33,24 @@ struct SharedBankID: Sendable {
     }
   }
 
+  /// Returns the id of another withdrawal of the account that was sent under this transaction id.
+  func withdrawal(of account: AccountID, _ model: ReadModel) throws -> String? {
+    try model.withdrawals(account, limit: Self.withdrawalsMax).first {
+      // The note of a confirmation may stand for the transaction id.
+      ($0.state == .sent || $0.state == .confirmed)
+        && isShared($0, $0.transaction.isEmpty ? $0.note : $0.transaction)
+    }?.id
+  }
+
+  private func isShared(_ other: Withdrawal?, _ id: String) -> Bool {
+    other?.asset == asset && other?.id != withdrawal
+      && TransactionID.normalised(id).lowercased()
+        == TransactionID.normalised(transaction).lowercased()
+  }
+
   private func other(_ model: ReadModel) throws -> String? {
-    func isShared(_ other: Withdrawal?, _ id: String) -> Bool {
-      other?.asset == asset && other?.id != withdrawal
-        && id.lowercased() == transaction.lowercased()
-    }
     for account in model.accounts(matching: .transaction, transaction) {
-      for other in try model.withdrawals(account, limit: Self.withdrawalsMax)
-      where other.state != .failed && isShared(other, other.hashOnChain) {
-        return "withdrawal \(other.id)"
-      }
+      if let other = try withdrawal(of: account, model) { return "withdrawal \(other)" }
     }
     for proposal in try model.proposals() where proposal.end > model.stamp {
       let (id, proposed): (String, String)

@@ -49,7 +49,9 @@ struct UntaggedDeposit {
   }
 
   /// Returns the record to write for a report, or `nil` if the deposit's status and amount are already recorded.
-  static func note(of report: ReportDeposit, _ records: [Self], _ model: ReadModel) -> AuditNote? {
+  static func note(of report: ReportDeposit, ifKnown: Bool, _ records: [Self], _ model: ReadModel)
+    -> AuditNote?
+  {
     guard let network = model.catalog.network(report.asset, report.network) else { return nil }
     let isConfirmed = report.confirmations >= network.confirmations
     let status = report.isGone ? "gone" : isConfirmed ? "confirmed" : "unconfirmed"
@@ -59,11 +61,8 @@ struct UntaggedDeposit {
         ? report.transaction : TransactionID.normalised(report.transaction),
       output: report.output)
     let (asset, amount) = texts(report.asset, report.amount, model)
-    if let known = latest(records).first(where: { $0.id == id }), known["status"] == status,
-      known.isOf(asset, amount)
-    {
-      return nil
-    }
+    let known = latest(records).first { $0.id == id }
+    if known.map({ $0["status"] == status && $0.isOf(asset, amount) }) ?? ifKnown { return nil }
     // The tag is last, because it may be cut.
     let details =
       "network=\(report.network) transaction=\(report.transaction) output=\(report.output) asset=\(asset) "
@@ -88,6 +87,11 @@ struct UntaggedDeposit {
         409, "the chain has dropped this deposit; wait until the connector reports it again",
         code: "gone")
     }
+    if known["status"] == "unconfirmed" {
+      return AdminFailure(
+        409, "this deposit lacks confirmations; assign it once the connector reports them",
+        code: "unconfirmed")
+    }
     let (asset, amount) = texts(funds.asset, funds.amount, model)
     if !known.isOf(asset, amount) {
       let reported = "\(known["amount"]) \(known["asset"])"
@@ -102,6 +106,21 @@ struct UntaggedDeposit {
         + "as an unlisted deposit (evenIfDismissed)", code: "dismissed")
   }
 
+  /// Continues unless a deposit's records forbid the booking. A dismissal counts only if it is from `since` or later.
+  static func check(
+    _ transfer: BankTransfer, since: Int64 = 0, then: @escaping @Sendable () -> Action
+  ) -> Action {
+    let id = id(
+      network: transfer.network, transaction: transfer.transaction, output: transfer.output)
+    let funds = ManualMovement(
+      account: transfer.account, asset: transfer.asset, amount: transfer.amount, id: id)
+    return scan(ids: [id]).run { records, model in
+      let isDismissed = records.contains { $0.isDismissed && $0.reportedAt >= since }
+      let failure = try conflict(with: funds, evenIfDismissed: !isDismissed, records, model)
+      return failure.map { .respond(AdminResponse.error($0)) } ?? then()
+    }
+  }
+
   /// Returns the deposits that await a decision, oldest first.
   static func queue(_ records: [Self], _ model: ReadModel) throws -> [Self] {
     try latest(records).reversed().filter { deposit in
@@ -109,7 +128,8 @@ struct UntaggedDeposit {
       // A connector may have reported it again with a valid tag.
       let reported = id(
         network: deposit["network"], transaction: deposit["transaction"], output: deposit.output)
-      return try !model.isDepositBooked(deposit.id) && model.deposit(reported) == nil
+      return try !model.isDepositBooked(deposit.id) && model.deposit(deposit.id) == nil
+        && model.deposit(reported) == nil
     }
   }
 
@@ -128,7 +148,7 @@ struct UntaggedDeposit {
   }
 
   /// Returns the latest report of each deposit, newest first.
-  private static func latest(_ records: [Self]) -> [Self] {
+  static func latest(_ records: [Self]) -> [Self] {
     let dismissed = Set(records.filter(\.isDismissed).map(\.id))
     var seen: Set<String> = []
     var found = records.prefix(recordsMax).filter { !$0.isDismissed && seen.insert($0.id).inserted }

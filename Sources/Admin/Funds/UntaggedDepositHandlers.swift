@@ -76,21 +76,31 @@ struct UntaggedDepositHandlers: AdminHandlers {
     let funds = ManualMovement(
       account: account.id, asset: terms.asset, amount: assignment.amount, id: assignment.id)
     return UntaggedDeposit.scan(ids: [assignment.id, assignment.oldID]).run { found, model in
+      if !terms.isBank, let old = try model.deposit(funds.id), old.isConfirmed,
+        (old.account, old.asset, old.amount) == (funds.account, funds.asset, funds.amount)
+      {
+        return .respond(BankHandlers.repeated(old, model))
+      }
       if let conflict = try assignment.conflict(with: funds, found, model) {
         return .respond(AdminResponse.error(conflict))
       }
-      guard try terms.isBank && !model.isDepositBooked(funds.id) else {
+      let isOrdinary = terms.isBank || model.catalog.behaviour >= Behaviour.checkedOperators
+      guard try isOrdinary && !model.isDepositBooked(funds.id) else {
         return try submit(funds, to: account.name, model)
       }
-      // A manual movement would keep only a hash, in which the engine cannot recognise other spellings of the id.
+      guard funds.amount >= terms.depositMin else {
+        let problem = "amount is below the network's depositMin; lower that, or return the deposit"
+        return .respond(AdminResponse.error(AdminFailure(400, problem)))
+      }
       var transfer = BankTransfer(
         account: account.id, asset: terms.asset, amount: funds.amount, network: terms.name,
-        transaction: assignment.transaction)
+        transaction: assignment.spellings[0])
       transfer.output = output
       return BankHandlers(context: context).submit(transfer, to: account.name)
     }
   }
 
+  /// Books a manual movement, as behaviour version 23 does, or repeats one.
   private func submit(_ funds: ManualMovement, to account: String, _ model: ReadModel) throws
     -> Action
   {

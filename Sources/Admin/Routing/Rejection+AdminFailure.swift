@@ -105,6 +105,12 @@ extension Rejection {
         "after a restore, no withdrawal is paid or refunded until its network is compared; record a paid one with its "
           + "transaction id, and see 'exctl restore status'",
         code: "restored")
+    case .contradictsConnector:
+      AdminFailure(
+        409,
+        "a connector has sent this withdrawal, so it can fail only if that connector's finding says so, and must then not "
+          + "be confirmed; see 'exctl connector findings'. If the connector is lost for good, stop it and close its service first",
+        code: "connector")
     case .correctionExceeds:
       AdminFailure(409, "the corrections of this record would exceed its amount", code: "exceeds")
     case .correctionProposed:

@@ -53,8 +53,18 @@ struct ProposalHandlers: AdminHandlers {
       throw .failure(
         AdminFailure(404, "no such proposal: \(text.prefix(20)); expected a proposal number"))
     }
-    return context.write(.users(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
-      w.field("number", number)
+    @Sendable func write() -> Action {
+      context.write(.users(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
+        w.field("number", number)
+      }
+    }
+    guard agrees else { return write() }
+    // A deposit may have been dropped or dismissed since it was proposed.
+    return .withState { model in
+      let proposal = try model.proposals().first { $0.number == number }
+      guard case .funds(.bookTransfer(let transfer)) = proposal?.command else { return write() }
+      return UntaggedDeposit.check(
+        transfer, since: try model.record(number)?.stamp ?? 0, then: write)
     }
   }
 

@@ -6,8 +6,6 @@
 // (BitcoinConnector+Holdings).
 
 extension BitcoinConnector {
-  static let refundRemedy = "see 'Refund a withdrawal' in the manual"
-
   /// Closes the payments that are final, and publishes those that are not mined.
   func advanceSigned() throws {
     let ids = journal.state.openIDs.union(
@@ -199,7 +197,7 @@ extension BitcoinConnector {
 extension PaymentOrder {
   /// The remedy for a confirmed withdrawal whose transaction is gone.
   var unpaidRemedy: String {
-    "\(BitcoinConnector.refundRemedy), which ends with this booking: credit \(Amount.text(debit)) to "
+    "\(Finding.refundRemedy), which ends with this booking: credit \(Amount.text(debit)) to "
       + "account \(account)"
   }
 }

@@ -142,7 +142,7 @@ extension BitcoinConnector {
     }
     throw CustodyError(
       "the coins of its transaction are spent or gone, and no other coin can pay it safely yet; if this lasts, "
-        + Self.refundRemedy)
+        + Finding.refundRemedy)
   }
 
   /// Returns a coin unless a mined transaction has spent it, or the transaction that created it is gone.

@@ -28,7 +28,10 @@ extension BitcoinConnector {
       guard let payment = journal.state.payments[id], !payment.order.isInternal else { continue }
       try attempt(payment.order) { try compare(payment, with: byID[id]) }
     }
-    if try castle.isHeldByRestore() { try claimSigned(withdrawals) }
+    if try castle.isHeldByRestore() {
+      try claimSigned(withdrawals)
+      try reportBroadcast()
+    }
     let own = Set(try castle.workList().map(\.id))
     for withdrawal in withdrawals where !own.contains(withdrawal.id) {
       noteForeignClaim(withdrawal)
@@ -91,6 +94,24 @@ extension BitcoinConnector {
     }
   }
 
+  /// Reports the transactions of claimed withdrawals that were broadcast, so that nobody can refund or release them.
+  private func reportBroadcast() throws {
+    for withdrawal in try castle.workList().map(respelled) where withdrawal.state == .sending {
+      guard let payment = journal.state.payments[withdrawal.id],
+        payment.order.returnedDeposit == nil,
+        payment.order.transfer == withdrawal.order.transfer
+      else { continue }
+      let version: SignedTransaction? =
+        switch try status(of: payment) {
+        case .mined(let version, _): version
+        case .waiting: journal.state.versions(of: payment).latest
+        case .unseen, .conflicted: nil
+        }
+      current.work[withdrawal.id] = withdrawal
+      if let version { try attempt(payment.order) { try report(version, for: payment.id) } }
+    }
+  }
+
   // MARK: Comparing
 
   /// Watches Castle's deposits that are not in the chain, so that they are reported as gone.
@@ -143,7 +164,7 @@ extension BitcoinConnector {
         let remedy =
           try versions.contains(where: isIntact)
           ? "an earlier version can still be mined, so do not refund it"
-          : "\(otherWallet), run 'exctl withdrawal confirm \(id)'; otherwise \(Self.refundRemedy)"
+          : "\(otherWallet), run 'exctl withdrawal confirm \(id)'; otherwise \(Finding.refundRemedy)"
         note(.payment, id, "\(order.name): it was reported as sent, \(problem); \(remedy)")
       } else if let payment, [.sending, .sent].contains(withdrawal.state) {
         try attempt(order) { try checkCoins([payment]) }

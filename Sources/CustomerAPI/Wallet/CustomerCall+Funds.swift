@@ -32,14 +32,20 @@ extension CustomerCall {
   }
 
   /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
-  /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
+  /// cancellable, time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
   func listWithdrawals(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    try list("withdrawals", caller) { entry, _, w in
+    try list("withdrawals", caller) { entry, model, w in
       let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
       w.field("amount", decimal: entry.amount + fee, scale: scale)
       w.field("arrives", decimal: entry.amount, scale: scale)
       w.field("fee", decimal: fee, scale: scale)
       w.field("state", "\(entry.withdrawal?.state ?? .confirmed)")
+      let network = model.catalog.network(entry.asset.id, entry.network)
+      let isCancellable = entry.withdrawal.map {
+        $0.state.leads(to: .cancelled)
+          && !$0.mayBePaidByHand(on: network, at: model.catalog.behaviour)
+      }
+      w.field("cancellable", isCancellable ?? false)
       w.field("updated", entry.withdrawal?.updatedAt ?? entry.time)
     }
   }

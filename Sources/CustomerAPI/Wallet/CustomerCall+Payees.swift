@@ -112,7 +112,7 @@ extension CustomerCall {
     var shown = network
     shown.name = api.networkNames[network.name]
     do throws(FundsRejection) {
-      try shown.check(newAddress: address, tag: tag)
+      try shown.check(address: address, tag: tag)
       guard holder?.contains(where: \.isLetter) != false else { throw .holderMissing }
     } catch {
       throw .funds(error)

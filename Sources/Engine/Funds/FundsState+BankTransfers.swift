@@ -1,4 +1,4 @@
-// FundsState+BankTransfers: books an incoming bank transfer as the deposit that a connector would report, and detects
+// FundsState+BankTransfers: books a bank transfer or an assigned deposit as a connector would report it, and detects
 // repeated transfers in both directions.
 //
 // Invariant: a booking never contradicts an earlier one, so a typing mistake cannot record a reversal. From
@@ -14,8 +14,8 @@ extension FundsState {
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     // No connector would report the deposit again once deposits are switched on.
-    guard let network = networks[transfer.asset, transfer.network], network.isBank,
-      network.takesDeposits
+    guard let network = networks[transfer.asset, transfer.network],
+      network.isBank || shared.isAt(Behaviour.checkedOperators), network.takesDeposits
     else { throw .networkClosed }
     try shared.checkFeature(.deposits)
     guard transfer.amount >= network.depositMin else { throw .amountInvalid }
@@ -27,14 +27,19 @@ extension FundsState {
       throw .depositDiffers
     }
     try checkNotManual(transfer, shared)
+    // Only the connector can say when a deposit that it has reported is confirmed.
+    guard network.isBank || depositIndex.pending(DepositIndex.key(of: probe)).isEmpty else {
+      throw .depositReported
+    }
     let report = ReportDeposit(
       network: network.name, transaction: transfer.transaction, output: transfer.output,
       address: network.sharedAddress,
-      tag: DepositTag.of(transfer.account), asset: transfer.asset, amount: transfer.amount,
+      tag: network.sharedAddress.isEmpty ? "" : DepositTag.of(transfer.account),
+      asset: transfer.asset, amount: transfer.amount,
       confirmations: UInt32(network.confirmations), isGone: false)
     let before = deposits[report.id]
     let reply = try reportDeposit(
-      report, isOwnBooking: true, actor, stamp, &users, symbols, &shared, &events)
+      report, bookedFor: transfer.account, actor, stamp, &users, symbols, &shared, &events)
     if let before, deposits[report.id] == before { return before.unchanged }
     if case .deposit(let deposit) = reply, deposit.seenAt > 0 {
       recordCredit(deposit, users, symbols, &shared, &events)
@@ -165,7 +170,7 @@ extension Command {
 
 extension Deposit {
   /// Creates a value that only serves to search the indexes.
-  fileprivate init(transaction: String, output: UInt32, on network: String, _ record: FundsRecord) {
+  init(transaction: String, output: UInt32, on network: String, _ record: FundsRecord) {
     self.init(
       id: "", account: record.account, asset: record.asset, amount: record.amount, network: network,
       address: "", tag: "", transaction: transaction, output: output, confirmations: 0, needed: 0,

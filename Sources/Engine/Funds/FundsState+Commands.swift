@@ -121,9 +121,12 @@ extension FundsState {
     case .claim(let id): return ("withdrawal.claim", "id=\(id)")
     case .release(let id, let note):
       return ("withdrawal.release", "id=\(id)" + AuditNote.reason(note))
-    case .bookTransfer:
+    case .bookTransfer(let transfer):
       if case .deposit(let deposit) = reply, deposit.seenAt == 0 { return nil }
-      return ("deposit.bank", "")
+      return (
+        networks[transfer.asset, transfer.network]?.isBank == false
+          ? "deposit.assign" : "deposit.bank", ""
+      )
     case .correct:
       if case .funds(_, repeated: true) = reply { return nil }
       return ("correction.book", "")

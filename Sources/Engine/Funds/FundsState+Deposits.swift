@@ -89,31 +89,60 @@ extension FundsState {
   }
 
   /// Returns the index of the account that a reported deposit belongs to.
-  private func owner(_ report: ReportDeposit, _ shared: borrowing SharedState) throws(Rejection)
-    -> AccountIndex
-  {
+  private func owner(_ report: ReportDeposit, _ shared: borrowing SharedState) -> AccountIndex? {
     let owner = addresses.owner(report.network, report.address)
-    let account = owner == .custody ? DepositTag.account(of: report.tag) : owner
-    if account == .fees, shared.isAt(Behaviour.chainCustody) { return AccountTable.fees }
-    guard let account, let index = shared.customer(account) else { throw .addressUnknown }
-    return index
+    return index(
+      ofDepositor: owner == .custody ? DepositTag.account(of: report.tag) : owner, shared)
+  }
+
+  private func index(ofDepositor account: AccountID?, _ shared: borrowing SharedState)
+    -> AccountIndex?
+  {
+    guard let account else { return nil }
+    return account == .fees && shared.isAt(Behaviour.chainCustody)
+      ? AccountTable.fees : shared.customer(account)
+  }
+
+  /// Returns the account to which an operator has assigned a deposit without an owner, and gives the report that
+  /// booking's destination.
+  private func assignee(
+    _ report: inout ReportDeposit, _ network: Network, _ shared: borrowing SharedState
+  )
+    -> AccountIndex?
+  {
+    guard shared.isAt(Behaviour.checkedOperators) else { return nil }
+    var probe = Deposit(
+      transaction: report.transaction, output: report.output, on: network.name,
+      FundsRecord(account: .operator, asset: report.asset, amount: report.amount))
+    probe.hasExactID = network.isBank
+    let key = DepositIndex.key(of: probe)
+    guard let old = depositIndex.pending(key).first.flatMap({ deposits[$0] }) else {
+      return index(ofDepositor: depositIndex.settled(key)?.account, shared)
+    }
+    (report.address, report.tag) = (old.address, old.tag)
+    return index(ofDepositor: old.account, shared)
   }
 
   // MARK: Reports
 
+  /// - Parameter bookedFor: the account that an operator has named, if the report is not a connector's.
   mutating func reportDeposit(
-    _ report: ReportDeposit, isOwnBooking: Bool = false, _ actor: Actor, _ stamp: Int64,
+    _ report: ReportDeposit, bookedFor: AccountID? = nil, _ actor: Actor, _ stamp: Int64,
     _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    let texts = [report.transaction, report.address]
-    guard texts.allSatisfy({ Names.isPrintable($0, 1...CommandCodec.Limit.address) }),
+    let isOwnBooking = bookedFor != nil
+    let isNamed = isOwnBooking && shared.isAt(Behaviour.checkedOperators)
+    guard Names.isPrintable(report.transaction, 1...CommandCodec.Limit.address),
+      Names.isPrintable(report.address, (isNamed ? 0 : 1)...CommandCodec.Limit.address),
       Names.isPrintable(report.tag, 0...CommandCodec.Limit.address)
     else { throw .invalidDefinition }
     guard let network = networks[report.asset, report.network] else { throw .networkClosed }
     var report = report
     report.address = storedSpelling(report.address, on: report.network, shared)
-    let account = try owner(report, shared)
+    var found = isNamed ? index(ofDepositor: bookedFor, shared) : owner(report, shared)
+    if found == nil, !isOwnBooking { found = assignee(&report, network, shared) }
+    guard let account = found else { throw .addressUnknown }
     let id = depositID(of: report, shared)
     _ = try checkFunds(
       shared.accounts.id(account), report.asset, report.amount, id, symbols, shared)
@@ -350,9 +379,9 @@ extension Deposit {
       transaction: transaction, output: output, status: status, reportedAt: stamp)
   }
 
-  /// Returns whether both reports have the same account, asset, amount and destination.
+  /// Returns whether both reports have the same account, asset, amount and destination. Assignments can lack that.
   fileprivate func isSame(as other: Deposit) -> Bool {
     account == other.account && asset == other.asset && amount == other.amount
-      && address == other.address && tag == other.tag
+      && (address.isEmpty || address == other.address) && tag == other.tag
   }
 }

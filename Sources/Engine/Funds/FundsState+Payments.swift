@@ -24,7 +24,7 @@ extension FundsState {
       try checkConnector(old, actor, users)
       try checkReturn(old, next)
     } else {
-      try check(next, old, actor, users, shared)
+      try check(next, old, actor, stamp, users, shared)
     }
     var withdrawal = old
     if payment.isConfirmed {
@@ -37,6 +37,7 @@ extension FundsState {
     }
     withdrawal.state = next
     guard withdrawal != old else { return statusReply(payment.id, nil, isRepeated: true) }
+    if !old.knows(payment.transaction) { revokeRefund(of: withdrawal, &shared) }
     complete(index, withdrawal, stamp, &users, &shared, &events)
     return .done
   }

@@ -124,7 +124,7 @@ extension FundsState {
     }
     for var withdrawal in approved {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
-      withdrawal.returnToReview()
+      revokeApproval(&withdrawal, shared)
       change(index, withdrawal, stamp, &shared, &events)
     }
   }

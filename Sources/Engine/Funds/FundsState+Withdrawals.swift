@@ -24,11 +24,15 @@ extension FundsState {
     }
     guard request.fee >= 0, request.fee <= Amounts.amountMax else { throw .amountInvalid }
     guard Names.isPrintable(request.address, 1...CommandCodec.Limit.address),
-      Names.isPrintable(request.network, 0...CommandCodec.Limit.network)
+      Names.isPrintable(request.network, 0...CommandCodec.Limit.network),
+      Names.isPrintable(request.tag, 0...CommandCodec.Limit.address)
     else { throw .invalidDefinition }
-    let record = FundsRecord(
-      account: request.account, asset: request.asset, amount: request.amount, fee: request.fee,
-      detail: request.network + "\n" + request.address)
+    var withdrawal = Withdrawal(
+      id: request.id, account: request.account, asset: request.asset, amount: request.amount,
+      fee: request.fee, network: request.network, address: request.address, state: .requested,
+      note: "", requestedAt: stamp, updatedAt: stamp)
+    withdrawal.tag = request.tag
+    let record = FundsRecord(withdrawal)
     if let reply = try repeated(.request, request.id, record, account, shared) { return reply }
     try shared.checkFeature(.withdrawals)
     if let network = networks[request.asset, request.network] {
@@ -45,10 +49,6 @@ extension FundsState {
     if key != .admin { try cancelled.check(request.account, stamp, shared) }
     try checkMovementLimit(users, shared)
     shared.ledger.hold(account, request.asset, amount: request.amount + request.fee)
-    var withdrawal = Withdrawal(
-      id: request.id, account: request.account, asset: request.asset, amount: request.amount,
-      fee: request.fee, network: request.network, address: request.address, state: .requested,
-      note: "", requestedAt: stamp, updatedAt: stamp)
     startScreening(&withdrawal)
     movements.add(.request, request.id, record)
     add(withdrawal, &shared, &events)
@@ -109,7 +109,7 @@ extension FundsState {
       change(index, withdrawal, stamp, &shared, &events)
       return .done
     }
-    try check(move.state, withdrawal, actor, users, shared)
+    try check(move.state, withdrawal, actor, stamp, users, shared)
     // Without a transaction, the connector's own report would still be accepted, and it would pay too.
     if shared.isAt(Behaviour.exclusiveClaims), withdrawal.state == .sending, move.state == .sent,
       move.note.isEmpty
@@ -154,7 +154,8 @@ extension FundsState {
 
   /// Checks that `actor` may move the withdrawal to `next`.
   func check(
-    _ next: WithdrawalState, _ withdrawal: Withdrawal, _ actor: Actor, _ users: borrowing UserState,
+    _ next: WithdrawalState, _ withdrawal: Withdrawal, _ actor: Actor, _ stamp: Int64,
+    _ users: borrowing UserState,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
     guard withdrawal.state.leads(to: next),
@@ -168,6 +169,10 @@ extension FundsState {
     guard !isConnector || withdrawal.state != .sent || next != .failed else {
       throw .withdrawalStateRefused
     }
+    guard actor.acting == .admin || !mayBePaidByHand(withdrawal, shared) else {
+      throw .withdrawalStateRefused
+    }
+    if !isConnector { try checkAgainstConnector(next, withdrawal, stamp, users, shared) }
   }
 
   /// Rejects a connector that has not claimed the withdrawal. Returns whether the actor is a
@@ -224,7 +229,8 @@ extension FundsState {
   }
 
   /// Cancels a user's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
-  /// cancellation gets an audit record. A restore's hold defers the cancellation.
+  /// cancellation gets an audit record. A restore's hold defers the cancellation, and one that may have been paid
+  /// by hand returns to review.
   mutating func cancelWithdrawals(
     of user: User, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch,
@@ -248,6 +254,8 @@ extension FundsState {
   func cancelOrDefer(_ withdrawal: inout Withdrawal, _ shared: borrowing SharedState) {
     if isHeldByRestore(withdrawal, shared) {
       withdrawal.review = Self.deferredCancel
+    } else if mayBePaidByHand(withdrawal, shared) {
+      revokeApproval(&withdrawal, shared)
     } else {
       withdrawal.state = .cancelled
     }

@@ -156,7 +156,8 @@ struct RejectedRequest {
       .withdrawalsOpen, .payeesFull, .payeeExists, .addressUnknown, .depositDiffers,
       .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown,
       .depositUnknown, .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused,
-      .restoreUnconfirmed, .leaseHeld, .correctionExceeds, .correctionProposed:
+      .restoreUnconfirmed, .leaseHeld, .correctionExceeds, .correctionProposed,
+      .contradictsConnector:
       APIError(400, -2010, Self.disabled).because(UserError(rejection).details.identity)
     }
   }

@@ -117,7 +117,7 @@ extension UserError {
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
         .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
         .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .leaseHeld,
-        .correctionExceeds, .correctionProposed, .engineFault:
+        .correctionExceeds, .correctionProposed, .contradictsConnector, .engineFault:
         .state()
       }
   }

@@ -155,11 +155,4 @@ extension Network {
   package func rejectsAsZero(_ address: String) -> Bool {
     rejectsAsZero(address, at: Behaviour.minimum)
   }
-
-  /// Checks an address for the address book. Unlike `check`, it enforces the format, which saved addresses predate.
-  package func check(newAddress address: String, tag: String) throws(FundsRejection) {
-    guard !isBank || hasFormat(address) else { throw .noIBAN }
-    try check(address: address, tag: tag)
-    guard hasFormat(address), !rejectsAsZero(address) else { throw .noAddress(name) }
-  }
 }

@@ -1,8 +1,9 @@
 // NetworkPatterns: checks the format of an address and tag for a network.
 //
-// This only catches typing mistakes; the wallet connector makes the final check.
+// Invariant: the check is repeated for each withdrawal, because a network's terms can change after an address is saved.
 // Not here: the patterns, which operators configure (Network), and matching (BoundedPattern).
 
+import Market
 import Schema
 
 extension Network {
@@ -11,7 +12,10 @@ extension Network {
 
   /// Rejects a malformed address, and a tag that is missing, malformed or unsupported.
   package func check(address: String, tag: String) throws(FundsRejection) {
-    guard Self.matches(address, addressPattern) else { throw .noAddress(name) }
+    guard hasFormat(address) else { throw isBank ? .noIBAN : .noAddress(name) }
+    guard Self.matches(address, addressPattern), !rejectsAsZero(address) else {
+      throw .noAddress(name)
+    }
     guard !tag.isEmpty else {
       if needsTag { throw .tagMissing(name) }
       return
@@ -26,5 +30,13 @@ extension Network {
       text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else { return false }
     return pattern.isEmpty || BoundedPattern(pattern)?.matches(text) == true
+  }
+}
+
+extension Catalog {
+  /// Returns whether the withdrawal's network, if it has one, still accepts its address and tag.
+  package func acceptsDestination(of withdrawal: Withdrawal) -> Bool {
+    guard let network = network(withdrawal.asset, withdrawal.network) else { return true }
+    return (try? network.check(address: withdrawal.address, tag: withdrawal.tag)) != nil
   }
 }

@@ -21,7 +21,15 @@ package struct WithdrawalPrecheck {
 
   /// Returns the expected error, or `nil` if all checks pass.
   package func refusal() throws -> FundsRejection? {
-    try rejection().flatMap { try FundsRejection($0, of: pay, model, at: time) }
+    if let rejection = try rejection() {
+      return try FundsRejection(rejection, of: pay, model, at: time)
+    }
+    do throws(FundsRejection) {
+      try model.catalog.network(pay.asset, pay.network)?.check(address: pay.address, tag: pay.tag)
+      return nil
+    } catch {
+      return error
+    }
   }
 
   private func rejection() throws -> Rejection? {

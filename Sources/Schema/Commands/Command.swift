@@ -179,8 +179,8 @@ package enum CommandKind: UInt16, CaseIterable {
     case .addSymbol: 6
     // Version 2 adds the volatility band, and version 3 the slippage limit instead.
     case .setSymbolFilters: 3
-    // Version 2 adds order flags, the parent account, the key terms and the session, respectively.
-    case .placeOrder, .createAccount, .createKey, .setCountdown: 2
+    // Version 2 adds order flags, the parent account, the key terms, the session and the tag, respectively.
+    case .placeOrder, .createAccount, .createKey, .setCountdown, .requestWithdrawal: 2
     default: 1
     }
   }

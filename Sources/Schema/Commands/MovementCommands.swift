@@ -92,6 +92,8 @@ public struct RequestWithdrawal: Hashable, Sendable {
   /// address.
   public var network: String
   public var address: String
+  /// The destination's tag, or empty. Requires `Behaviour.checkedOperators`.
+  public var tag = ""
   /// The withdrawal's unique id, of up to 64 printable ASCII characters. It must not be empty.
   public var id: String
 
@@ -111,13 +113,17 @@ public struct RequestWithdrawal: Hashable, Sendable {
 
 extension RequestWithdrawal: AdminCommand {
   var privilege: Privilege { .requestWithdrawal }
-  var behaviour: UInt32 { Behaviour.first }
+  var behaviour: UInt32 { tag.isEmpty ? Behaviour.first : Behaviour.checkedOperators }
+  var layoutVersion: UInt16 { tag.isEmpty ? 1 : 2 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var request = try Self(
       account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
       fee: c.field(v?.fee), network: c.text(v?.network, limit: Limit.network),
       address: c.text(v?.address, limit: Limit.address), id: c.text(v?.id, limit: Limit.evidence))
+    if c.version >= 2 { request.tag = try c.text(v?.tag, limit: Limit.address) }
+    try c.check(request.layoutVersion == c.version, "withdrawal request")
+    return request
   }
 
   func describe(in fields: inout CommandFields) {
@@ -125,6 +131,7 @@ extension RequestWithdrawal: AdminCommand {
     fields.add("fee", fee, of: asset)
     fields.add("network", network)
     fields.add("address", address)
+    fields.add(optional: "tag", tag)
   }
 }
 

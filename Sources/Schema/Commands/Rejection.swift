@@ -201,6 +201,8 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case correctionExceeds = 303
   /// An open proposal has the same correction under another id.
   case correctionProposed = 304
+  /// The connector that has sent the withdrawal has reported another outcome, or none yet.
+  case contradictsConnector = 305
 
   // Fixed limits. Below `Behaviour.boundedWork`, all are reported as `limitReached`.
   case accountsFull = 280

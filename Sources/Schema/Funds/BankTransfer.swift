@@ -5,6 +5,7 @@
 import Wire
 
 /// An incoming transfer, as an operator reads it from a bank statement. Requires `Behaviour.bankTransfers`.
+/// From `Behaviour.checkedOperators`, it can also be an on-chain deposit that an operator assigns to an account.
 public struct BankTransfer: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID

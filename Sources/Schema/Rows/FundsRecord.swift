@@ -50,7 +50,7 @@ package struct FundsRecord: Equatable, Sendable {
     }
     self.init(
       account: withdrawal.account, asset: withdrawal.asset, amount: withdrawal.amount,
-      fee: withdrawal.fee, detail: withdrawal.network + "\n" + withdrawal.address)
+      fee: withdrawal.fee, detail: "\(withdrawal.network)\n\(withdrawal.address) \(withdrawal.tag)")
   }
 
   package init(

@@ -257,6 +257,10 @@ public enum Behaviour {
   /// A network without `creditMax` holds every deposit, and one without `networkFeeMax` takes no fee from a connector.
   @inlinable public static var requiredLimits: UInt32 { 24 }
 
+  /// Operators' withdrawals can have a tag, and their assignments are ordinary deposits. They cannot refund what a
+  /// connector has sent, and nobody else can cancel what they may have paid by hand.
+  @inlinable public static var checkedOperators: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

@@ -138,6 +138,17 @@ extension Withdrawal {
   /// A connector still completes a claim that it made under an earlier release. The admin token records no connector,
   /// so a withdrawal that it has marked as sent counts as paid by hand.
   package var isPaidByHand: Bool { network.isEmpty && state != .sending && connector == .nobody }
+
+  /// Returns whether the withdrawal is unclaimed, but was approved for a payment that operators make themselves.
+  package func mayBePaidByHand(on network: Network?, at behaviour: UInt32) -> Bool {
+    behaviour >= Behaviour.checkedOperators && network?.isBank != false && account != .custody
+      && (state == .approved || state == .requested && review == .wasApproved)
+  }
+}
+
+extension Review {
+  /// Marks a withdrawal that lost its approval when an operator may already have paid it.
+  package static let wasApproved = Review(.held, reason: "mayBePaid")
 }
 
 extension Withdrawal: RowRecord {

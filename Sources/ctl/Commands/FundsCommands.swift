@@ -114,6 +114,7 @@ struct WithdrawalCommand: ParsableCommand {
       abstract: "Request a withdrawal for an account, and hold the amount and fee.")
     @OptionGroup var funds: FundsArguments
     @Option(help: "The destination address.") var address: String
+    @Option(help: "The destination's tag (memo).") var tag: String?
     @Option(help: "The fee, charged when the withdrawal is confirmed. Default: 0.") var fee: String?
     @Option(help: "The network, for example BTC. Without it, an operator must pay by hand.")
     var network: String?
@@ -124,6 +125,7 @@ struct WithdrawalCommand: ParsableCommand {
         .post("withdrawals/request") { w in
           funds.write(to: &w)
           w.field("address", address)
+          if let tag { w.field("tag", tag) }
           if let fee { w.field("fee", fee) }
           if let network { w.field("network", network) }
         })
@@ -244,7 +246,9 @@ struct WithdrawalCommand: ParsableCommand {
   struct Fail: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "fail",
-      abstract: "Mark an approved or sent withdrawal as failed, and release its funds.")
+      abstract: "Mark an approved or sent withdrawal as failed, and release its funds.",
+      discussion:
+        "One that a connector has sent can fail only after that connector's finding says so.")
     @OptionGroup var step: Step
     func run() throws { try step.send("fail") }
   }
@@ -253,8 +257,7 @@ struct WithdrawalCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "release",
       abstract: "Release a connector's claim so that another connector can send the withdrawal.",
-      discussion:
-        "Check the chain first. If the withdrawal was already sent, it would be paid twice.")
+      discussion: "It needs the state sending, in which a connector has broadcast nothing.")
     @OptionGroup var step: Step
     func run() throws { try step.send("release") }
   }

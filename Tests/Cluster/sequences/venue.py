@@ -5,7 +5,7 @@ import contextlib
 import signal
 import threading
 
-from castle import free_ports, until
+from castle import exchange, free_ports, until
 from fix import FIXCluster
 from mail_server import Mailbox
 from providers import Scripted, flags
@@ -36,6 +36,7 @@ class Venue(FIXCluster):
         settings = {
             "mail-url": f"smtp://127.0.0.1:{mailbox.port}", "mail-from": "venue@castle.example",
             "screening-url": f"http://127.0.0.1:{screening.server_port}/", "trusted-proxies": "127.0.0.1",
+            "proxy-protocol-ports": "none",
             "reserves-file": self.folder / "reserves", "access-log": self.folder / "access.log",
             "log-format": "json", "leader-timeout-ms": 1000, **dict.fromkeys(RATE_LIMITS, 1_000_000)}
         self.extra = [f"--{name}={value}" for name, value in settings.items()]
@@ -89,5 +90,7 @@ def running():
         threading.Thread(target=screening.serve_forever, daemon=True).start()
         stack.callback(screening.shutdown)
         venue = stack.enter_context(Venue(mailbox, provider, screening))
-        venue.rest_routes, venue.signed_routes = tables.rest_routes(venue.public("/castle/v1/openapi.json"))
+        proxied = {"X-Forwarded-For": "192.0.2.1"}
+        description = exchange(venue.client_ports[0], "GET", "/castle/v1/openapi.json", headers=proxied)[2]
+        venue.rest_routes, venue.signed_routes = tables.rest_routes(description)
         yield venue

@@ -61,6 +61,35 @@ import Wire
       SecretBox(admin.secrets, for: "api secrets").open(stored.sealedSecret) == Array(secret.utf8))
   }
 
+  @Test(arguments: ["gone", "dismissed"])
+  func `an assignment is not approved once its deposit is dropped or dismissed`(code: String) throws
+  {
+    let terms =
+      #""deposits":true,"confirmations":1,"creditMax":"9","networkFeeMax":"1","addressPattern":".+""#
+    let network = #""asset":"BTC","network":"BTC""#
+    try approve(try post("networks", #"{\#(network),"sharedAddress":"pot",\#(terms)}"#, by: "ann"))
+    let service = try post("services", #"{"name":"hot","role":"custody"}"#, by: "ann")
+    try approve(service)
+    let deposit = #"\#(network),"amount":"2","txId":"aa""#
+    func report(_ status: String) -> Int {
+      admin.post(
+        "custody/deposits", #"{\#(deposit),"address":"pot",\#(status)}"#,
+        as: field(service, "token")
+      ).status
+    }
+    #expect(report(#""confirmations":1"#) == 404)
+    let proposed = try post("deposits/assign", #"{\#(deposit),"account":"alice"}"#, by: "ann")
+    let number = try #require(field(proposed, "proposal"), "\(proposed.text)")
+    if code == "gone" {
+      #expect(report(#""gone":true"#) == 404)
+    } else {
+      let id = try #require(
+        field(admin.get("deposits/untagged", as: logins["ann"]), "deposits", "0", "id"))
+      #expect(try post("deposits/dismiss", #"{"id":"\#(id)"}"#, by: "ann").status == 200)
+    }
+    #expect(field(try post("proposals/\(number)/approve", by: "ben"), "code") == code)
+  }
+
   @Test func `a proposal shows the address, the account and the user`() throws {
     for (path, body) in [
       ("networks", #"{"asset":"BTC","network":"BTC","sharedAddress":"ELSEWHERE"}"#),

@@ -320,4 +320,89 @@ import Wire
     #expect(post("withdrawals/cancel", "'id':'w2'").status == 200)
     #expect(admin.venue.model.screeningQueue(limit: 9).isEmpty)
   }
+
+  @Test func `an operator settles a sent withdrawal only in agreement with its connector`() {
+    for id in ["w1", "w2", "w3"] {
+      approve(id)
+      #expect(
+        step("claim", id: id).status == 200 && step("sent", "'txId':'t\(id)'", id: id).status == 200
+      )
+      #expect(field(post("withdrawals/fail", "'id':'\(id)'"), "code") == "connector")
+    }
+    for id in ["reverted:w1", "payment:w2:refundable", "payment:w3:0a1b2c3d"] {
+      #expect(
+        post("custody/findings", "'network':'BTC','id':'\(id)','text':'lost'", as: hot).status
+          == 200)
+    }
+    #expect(field(post("withdrawals/confirm", "'id':'w1'"), "code") == "connector")
+    #expect(
+      ["w1", "w2", "w3"].map { post("withdrawals/fail", "'id':'\($0)'").status } == [200, 200, 409])
+    // A replacement ends the permission, and a lock of the connector does not give one.
+    #expect(
+      post(
+        "custody/findings", "'network':'BTC','id':'payment:w3:refundable','text':'lost'", as: hot
+      ).status == 200)
+    #expect(step("sent", "'txId':'new','replaces':'tw3'", id: "w3").status == 200)
+    #expect(post("people/hot/lock", "").status == 200)
+    #expect(field(post("withdrawals/fail", "'id':'w3'"), "code") == "connector")
+    #expect(post("people/hot/close", "").status == 200)
+    #expect(post("withdrawals/fail", "'id':'w3'").status == 200 && balance == "10.00000000")
+  }
+
+  @Test func `an operator's withdrawal needs a destination that a customer could use`() {
+    approve("earlier")
+    let terms = "'addressPattern':'r[a-z]+','tagPattern':'[0-9]+','needsTag':true,'max':'2'"
+    #expect(post("networks", "'asset':'BTC','network':'BTC',\(terms)").status == 200)
+    func request(_ members: String, amount: Int = 1) -> Response {
+      post(
+        "withdrawals/request",
+        "'account':'alice','asset':'BTC','network':'BTC','id':'w1','amount':'\(amount)',\(members)")
+    }
+    for wrong in ["'address':'rich'", "'address':'poor','tag':'1'", "'address':'rich','tag':'x'"] {
+      #expect(request(wrong).status == 400, "\(wrong)")
+    }
+    #expect(request("'address':'rich','tag':'7'", amount: 3).text.contains("the max of BTC"))
+    #expect(request("'address':'rich','tag':'7'").status == 200)
+    #expect(request("'address':'rich','tag':'8'").status == 409)
+    #expect(post("withdrawals/approve", "'id':'w1'").status == 200)
+    let work = admin.get("custody/withdrawals", as: hot)
+    #expect(field(work, "withdrawals", "0", "tag") == "7" && field(work, "withdrawals", "1") == nil)
+    #expect(step("claim", id: "earlier").status == 409)
+  }
+
+  @Test func `an assigned deposit has the network's terms and reversals`() throws {
+    #expect(
+      post("networks", "'asset':'BTC','network':'SIDE','sharedAddress':'pot','creditMax':'3'")
+        .status == 200)
+    func deposit(_ transaction: String) -> String {
+      "'asset':'BTC','network':'SIDE','amount':'2','txId':'\(transaction)'"
+    }
+    func report(_ transaction: String, _ status: String) -> Int {
+      post("custody/deposits", "\(deposit(transaction)),'address':'pot',\(status)", as: hot).status
+    }
+    func assign(_ transaction: String) -> Response {
+      post("deposits/assign", "\(deposit(transaction)),'account':'alice'")
+    }
+    #expect(
+      report("0xAA", "'confirmations':1") == 404 && field(assign("aa"), "code") == "unconfirmed")
+    #expect(report("0xAA", "'confirmations':2") == 404 && report("bb", "'confirmations':2") == 404)
+    #expect(
+      post("deposits", "'account':'alice','asset':'BTC','amount':'2','id':'aa'").status == 409)
+    #expect(["aa", "bb"].map { field(assign($0), "state") } == ["credited", "pending"])
+    #expect(field(admin.get("deposits?review=held"), "deposits", "0", "reason") == "creditMax")
+    #expect(report("bb", "'confirmations':3") == 200 && balance == "12.00000000")
+    #expect(report("0xAA", "'gone':true") == 409)
+    #expect(field(admin.get("custody/reversals"), "reversals", "0", "status") == "gone")
+    #expect(admin.get("audit/search?action=deposit.untagged").text.contains("status=gone"))
+    #expect(report("cc", "'confirmations':2") == 404 && report("cc", "'gone':true") == 404)
+    #expect(
+      post("deposits", "'account':'alice','asset':'BTC','amount':'2','id':'cc'").status == 409)
+  }
+
+  @Test func `a connector can report a deposit that was assigned without an address`() {
+    #expect(post("networks", "'asset':'BTC','network':'BTC','creditMax':'1'").status == 200)
+    let deposit = "'account':'alice','asset':'BTC','network':'BTC','amount':'2','txId':'aa'"
+    #expect(field(post("deposits/assign", deposit), "state") == "pending")
+    #expect(field(report("aa", "'gone':true"), "state") == "gone")
+  }
 }

@@ -124,7 +124,8 @@ import Testing
         .proposalUnknown, .proposalOutdated, .userKept, .invitationDelayed, .addressUnknown,
         .depositDiffers, .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden,
         .transactionUnknown, .depositUnknown, .reviewRefused, .depositReported, .walletUnknown,
-        .addressNotUnused, .correctionExceeds, .correctionProposed, .leaseHeld,
+        .addressNotUnused, .correctionExceeds, .correctionProposed, .contradictsConnector,
+        .leaseHeld,
       ])
   }
 

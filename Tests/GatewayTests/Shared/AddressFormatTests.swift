@@ -62,22 +62,22 @@ import Wire
     #expect(AddressFormat.list(format) == nil)
   }
 
-  @Test func `a format applies to new addresses only`() {
+  @Test func `a format applies to every address`() {
     var network = Network(asset: AssetID(1), name: "N")
     network.addressFormat = Self.bitcoin
     #expect(throws: FundsRejection.self) {
-      try network.check(newAddress: "hello", tag: "")
+      try network.check(address: "hello", tag: "")
     }
-    #expect(throws: Never.self) { try network.check(address: "hello", tag: "") }
+    #expect(throws: Never.self) { try network.check(address: FundsFixture.address, tag: "") }
   }
 
   @Test func `the zero address is rejected only on an eip55 network`() throws {
     var network = Network(asset: AssetID(1), name: "ETH")
     let zero = "0x" + String(repeating: "0", count: 40)
-    try network.check(newAddress: zero, tag: "")
+    try network.check(address: zero, tag: "")
     network.addressFormat = "eip55"
     #expect(throws: FundsRejection.self) {
-      try network.check(newAddress: zero, tag: "")
+      try network.check(address: zero, tag: "")
     }
   }
 

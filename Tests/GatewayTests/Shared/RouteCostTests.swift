@@ -117,7 +117,7 @@ private final class GrowingVenue {
   private static func query(_ route: Route) -> String {
     let values = [
       "symbol": "BTCUSDT", "limit": "5", "interval": "1m", "coin": "BTC", "email": "sub1",
-      "orderId": "2", "orderListId": "1", "fromPreventedMatchId": "1",
+      "orderId": "2", "orderListId": "1", "fromPreventedMatchId": "1", "transactionType": "0",
     ]
     return values.filter { name, _ in
       !route.operation.isStrict || route.operation.parameters.contains { "\($0)" == name }

@@ -20,8 +20,8 @@ import { plainLabel } from './uri.js';
  * @typedef {'deposits' | 'withdrawals' | 'transfers'} Kind
  * @typedef {{ id: string, isOut: boolean, time: number, asset: string, amount: bigint, network: string,
  *   address: string, txId: string, state: string, confirmations: number, needed: number,
- *   isTransfer?: boolean, corrects?: string }} Movement `time` is milliseconds. A transfer is to or from another
- *   account. `corrects` is the record that a correction refers to.
+ *   isTransfer?: boolean, isCancellable?: boolean, corrects?: string }} Movement `time` is milliseconds. A transfer
+ *   is to or from another account. `corrects` is the record that a correction refers to.
  */
 
 const nothing = () => ({
@@ -134,6 +134,7 @@ const movementOf = (one, isOut) => ({
   state: one.state === 'held' && one.levelNeeded ? 'unverified' : one.state,
   confirmations: one.confirmations ?? 0,
   needed: one.needed ?? 0,
+  isCancellable: one.cancellable,
   corrects: one.corrects,
 });
 
@@ -213,7 +214,7 @@ export const fetchOlderMovements = loader(['deposits', 'withdrawals', 'transfers
 export const fetchProgress = loader(['deposits', 'withdrawals'], false);
 
 /** @param {Movement} one */
-export const canCancel = (one) => isPerson() && one.isOut && ['requested', 'approved'].includes(one.state);
+export const canCancel = (one) => one.isCancellable === true;
 
 /** @param {string} id */
 export const cancelWithdrawal = (id) => call('DELETE', `withdrawals/${encodeURIComponent(id)}`);

@@ -112,7 +112,7 @@ const reported = (one) =>
 function assign(one) {
   confirm({
     title: `${w.assign}: ${sum(one)}`,
-    text: one.confirmed ? w.assignText : `${w.assignText} ${w.unconfirmedText}`,
+    text: one.confirmed ? w.assignText : w.unconfirmedText,
     body: [reported(one)],
     fields: [OWNER],
     review: 'all',

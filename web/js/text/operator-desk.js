@@ -11,6 +11,7 @@ import { AFTER_APPROVAL, many } from './operator.js';
 /** @type {Record<string, string>} */
 const HOLD_REASONS = {
   cancelAfterRestore: 'A lock or an account recovery cancels it when its network is confirmed, unless it was paid',
+  mayBePaid: 'A lock, a recovery or a reversal has revoked its approval. It may be paid already, or be an intruder’s',
   creditMax: 'Above the daily limit for automatic credit',
   bookedByHand: 'Already booked manually',
   capacity: 'Above the asset’s capacity',
@@ -329,7 +330,7 @@ const deposits = {
   unconfirmed: 'Unconfirmed',
   assign: 'Assign',
   assignText: 'This credits the customer. First ask them for proof that they sent this deposit.',
-  unconfirmedText: 'It was not confirmed when it was last reported, so check it in your wallet.',
+  unconfirmedText: 'It can be assigned once the connector reports it as confirmed.',
   ownerHint: 'Account name, email address or deposit tag.',
   dismiss: 'Dismiss',
   dismissText: 'The deposit leaves this list, and no funds move. You can still assign it later as an unlisted deposit.',

@@ -25,6 +25,7 @@ export const SENTENCES = {
   'correction.book/recall=true': 'Debit|Debited {amount} from {account}, because {corrects} was recalled',
   'correction.credit': 'Credit|Credited {amount} to {account} as a correction of {corrects}',
   'correction.debit': 'Debit|Debited {amount} from {account} as a correction of {corrects}',
+  'deposit.assign': 'Assign|Assigned a deposit of {amount} to {account}',
   'deposit.bank': 'Book|Booked a bank transfer of {amount} for {account}',
   'deposit.book': 'Credit|Credited {amount} to {account} manually',
   'deposit.clear': 'Clear|Cleared the reversal of a deposit[ of {amount}][ to {account}]',
