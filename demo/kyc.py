@@ -14,6 +14,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import secrets
 import ssl
 import urllib.parse
@@ -55,10 +56,18 @@ class Provider:
         return self.checks[fields["check"]], fields.get("verdict", "")
 
 
+# An instance of your class, which has the methods of Provider.
+PROVIDER: Provider | None = None
+
+
+def admin_urls() -> list[urllib.parse.SplitResult]:
+    return [urllib.parse.urlsplit(url) for url in os.environ["CASTLE_ADMIN_URLS"].replace(",", " ").split()]
+
+
 def castle(path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
     """Calls the admin API on the first node that serves the request. Every call here is safe to repeat."""
     token = Path(os.environ["CASTLE_ADMIN_TOKEN_FILE"]).read_text().strip()
-    for url in map(urllib.parse.urlsplit, os.environ["CASTLE_ADMIN_URLS"].replace(",", " ").split()):
+    for url in admin_urls():
         connection = http.client.HTTPConnection(url.netloc, timeout=15)
         if url.scheme == "https":
             context = ssl.create_default_context(cafile=os.environ.get("CASTLE_CA"))
@@ -141,7 +150,10 @@ def main() -> None:
     arguments = parser.parse_args()
     if not os.environ.get("CASTLE_ADMIN_URLS") or not os.access(os.environ.get("CASTLE_ADMIN_TOKEN_FILE", ""), os.R_OK):
         parser.error("set CASTLE_ADMIN_URLS, and set CASTLE_ADMIN_TOKEN_FILE to a readable file")
-    Handler.level = arguments.level
+    for url in admin_urls():
+        if url.scheme != "https" and not re.fullmatch(r"localhost|::1|127\.[0-9.]+", url.hostname or ""):
+            parser.error(f"{url.geturl()} would carry the token in clear; use https in CASTLE_ADMIN_URLS")
+    Handler.provider, Handler.level = provider, arguments.level
     ThreadingHTTPServer(("127.0.0.1", arguments.port), Handler).serve_forever()
 
 

@@ -46,7 +46,7 @@ Version: $version
 Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$1" | cut -f1)
-Depends: ${depends#shlibs:Depends=}, adduser
+Depends: ${depends#shlibs:Depends=}, adduser, openssl
 Recommends: ca-certificates, curl, openssl, python3
 Suggests: g++, jq, librdkafka1, litecoind, python3-dev, python3-venv
 Section: net

@@ -16,7 +16,9 @@ final class CastleClient {
 
   let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
-  var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = { $0.run() }
+  var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = {
+    $0.runAsAdmin()
+  }
   private let token: String
   /// The URLs, starting with the one that responded last.
   private var urls: [NodeURL]
@@ -137,6 +139,7 @@ final class CastleClient {
     if response.status == 200, let json { return json }
     let reason = json?["error"]?.text ?? "unexpected HTTP status \(response.status)"
     switch response.status {
+    case 403 where json?["code"]?.text == "tls": throw CustodyError("\(url): \(reason)")
     case 401, 403:
       throw CustodyError(
         "Castle rejected the token in \(settings.adminTokenFile): \(reason)", .paused(.castle))

@@ -37,7 +37,7 @@ struct NodePorts {
   static func open(
     _ settings: NodeSettings, genesis: ClusterGenesis, files: NodeFiles, group: any EventLoopGroup,
     loops: [LoopState], shared: NodeShared, queues: NodeQueues, connections: Int,
-    certificate: CertificateReloader?
+    certificates: NodeCertificates
   ) throws -> NodePorts {
     guard var api = AdminAPI(token: settings.adminToken) else {
       preconditionFailure("the settings were not validated")
@@ -73,22 +73,20 @@ struct NodePorts {
       facts: NodeInfo(
         settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
-      certificate: certificate, proxyWatch: proxyWatch)
-    let httpCertificate = settings.tls == nil ? nil : certificate
+      certificates: certificates, proxyWatch: proxyWatch)
+    let options = HTTPServer.Options(
+      service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
+      certificate: settings.tls == nil ? nil : certificates.general, proxies: { addresses.proxies },
+      proxyWatch: proxyWatch)
     // Bind the admin port first, so that readiness can be checked once the client port is open.
     let adminServer = try bind("admin", settings.adminListen) {
       try HTTPServer.bind(
         $0, group: group, loops: loops, connectionsMax: connections,
-        options: HTTPServer.Options(
-          service: admin, site: WebSite(settings.web, for: .operators, settings.adminLogin),
-          certificate: httpCertificate, proxies: { addresses.proxies }, proxyWatch: proxyWatch))
+        options: adminOptions(admin, like: options))
     }
-    let options = HTTPServer.Options(
-      service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
-      certificate: httpCertificate, proxies: { addresses.proxies }, proxyWatch: proxyWatch)
     let fix = FIXServer.Options(
       client: client, shared: shared, addresses: addresses, proxyWatch: proxyWatch,
-      certificate: certificate,
+      certificate: certificates.general,
       connectionsMax: connections)
     let fixServers = try openFIX(settings, fix, group: group, loops: loops)
     let listeners = [settings.clientListen, settings.sharedListen].compactMap { $0 }
@@ -104,6 +102,21 @@ struct NodePorts {
       clientServers: clientServers, fixServers: fixServers, adminServer: adminServer, admin: admin,
       peers: peers, client: client, addresses: addresses, composer: composer,
       secretCheck: SecretCheck(Vault(known), secrets))
+  }
+
+  private static func adminOptions(_ admin: AdminService, like client: HTTPServer.Options)
+    -> HTTPServer.Options
+  {
+    let settings = admin.facts.settings
+    var options = client
+    (options.service, options.site) = (
+      admin, WebSite(settings.web, for: .operators, settings.adminLogin)
+    )
+    if let own = admin.certificates.admin {
+      (options.certificate, options.allowsPlaintext) = (own, true)
+    }
+    options.refusal = admin.refusal(ofExposed:)
+    return options
   }
 
   private static func clientService(

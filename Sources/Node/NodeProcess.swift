@@ -39,7 +39,7 @@ final class NodeProcess: Sendable {
   private let threads: NodeThreads
   private let traceThread: WorkerThread?
   private let screening: (thread: WorkerThread, work: ScreeningThread)
-  let certificate: CertificateReloader?
+  let certificates: NodeCertificates
   /// The most recently loaded settings.
   let settings: Mutex<NodeSettings>
 
@@ -57,10 +57,7 @@ final class NodeProcess: Sendable {
     let connections = FileLimit.raise()
     let genesis = try ClusterGenesis.find(settings, log: log)
     var files = try NodeFiles.open(settings, genesis: genesis, log: log)
-    let saved = SavedCertificate(settings)
-    certificate = try settings.certificate.map {
-      try CertificateReloader($0, saved: saved, log: log)
-    }
+    certificates = try NodeCertificates(settings, log: log)
     if let system = UnsuitableFileSystem(at: settings.dataDirectory) {
       log.warning("the data directory is on \(system); use ext4 or XFS")
     }
@@ -94,9 +91,9 @@ final class NodeProcess: Sendable {
       loops: loops)
     ports = try NodePorts.open(
       settings, genesis: genesis, files: files, group: group, loops: loops, shared: shared,
-      queues: queues, connections: connections, certificate: certificate)
+      queues: queues, connections: connections, certificates: certificates)
     // A start that fails, as with a retired cluster secret, must leave the saved pair as it is.
-    if let certificate { certificate.save() } else { try saved.remove() }
+    try certificates.save(settings)
     // Record the boot only now, so that repeated failures to bind do not fill the boot history. No
     // peer has heard from this node yet.
     try files.boots.begin()
@@ -104,7 +101,7 @@ final class NodeProcess: Sendable {
       loaded, files: files, peers: ports.peers, queues: queues,
       shared: shared, loops: loops, feed: feed,
       watch: DiskSpaceMonitor(reserve: files.reserve, queues: queues, shared: shared),
-      certificate: certificate, mail: (settings.mail, ports.composer),
+      certificates: certificates.all, mail: (settings.mail, ports.composer),
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     traceThread = TraceThread.start(node: settings.id, shared: shared)
     let screener = ScreeningThread(
@@ -205,14 +202,14 @@ struct NodeThreads {
   private let mail: (thread: WorkerThread, sender: MailThread)
   private let log: WorkerThread
   private let requests: RequestLog
-  private let certificate: (thread: WorkerThread, watch: CertificateReloader)?
+  private let certificates: [(thread: WorkerThread, watch: CertificateReloader)]
 
   static func start(
     _ loaded: consuming LoadedState, files: NodeFiles,
     peers: PeerNetwork,
     queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed,
     watch: DiskSpaceMonitor,
-    certificate: CertificateReloader?, mail: (settings: MailSettings?, composer: MailComposer?),
+    certificates: [CertificateReloader], mail: (settings: MailSettings?, composer: MailComposer?),
     history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {
     let (model, buffer) = (loaded.model, loaded.buffer)
@@ -244,7 +241,7 @@ struct NodeThreads {
       workers: queues.workers.start(shared.metrics),
       mail: (.start("mail") { mail.run() }, mail), log: .start("log") { log.run() },
       requests: shared.requests,
-      certificate: certificate.map { watch in (.start("certificate") { watch.run() }, watch) })
+      certificates: certificates.map { watch in (.start("certificate") { watch.run() }, watch) })
   }
 
   /// Stops the threads in pipeline order, so that each finishes the previous one's output. The
@@ -254,8 +251,10 @@ struct NodeThreads {
   func stop(_ queues: NodeQueues, _ shared: NodeShared, snapshotsUntil end: Int64) -> Bool {
     queues.watch.post(.stop)
     watch.join()
-    certificate?.watch.stop()
-    certificate?.thread.join()
+    for (thread, watch) in certificates {
+      watch.stop()
+      thread.join()
+    }
     queues.workers.stop()
     queues.mail.post(.stop)
     mail.sender.cancel()

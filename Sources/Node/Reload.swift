@@ -8,14 +8,14 @@ import Logging
 extension NodeSettings {
   /// Whether the node has anything to reload on SIGHUP.
   var reloadsOnSIGHUP: Bool {
-    certificate != nil || logs.accessLog != nil || sources[.config] != nil
+    (certificate ?? adminCertificate) != nil || logs.accessLog != nil || sources[.config] != nil
   }
 }
 
 extension NodeProcess {
   /// Reads flags, environment and file again. Blocking.
   func reload() {
-    certificate?.reload()
+    for certificate in certificates.all { certificate.reload() }
     let old = settings.withLock { $0 }
     let new: NodeSettings
     let accessFile: AccessFile?

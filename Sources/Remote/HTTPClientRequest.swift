@@ -65,6 +65,19 @@ public struct HTTPClientRequest: Sendable {
     return CurlTransfer(self).perform()
   }
 
+  /// Sends a request to an admin port. Over plain HTTP to another machine, it first asks without credentials, so that
+  /// these reach only a node that still accepts them there. Any other response to that question is returned.
+  public func runAsAdmin() -> Result<HTTPClientResponse, HTTPClientError> {
+    guard !url.isSecure, !url.isLoopback else { return run() }
+    var question = Self("GET", url, target: "/admin/v1/status", seconds: seconds)
+    question.connectSeconds = connectSeconds
+    switch question.run() {
+    case .success(let response): return response.status == 401 ? run() : .success(response)
+    case .failure(let error):
+      return .failure(HTTPClientError(description: error.description, wasSent: false))
+    }
+  }
+
   /// Returns the monotonic clock in seconds.
   public static func now() -> Double {
     var time = timespec()

@@ -55,6 +55,7 @@ public struct NodeStatusReport: Hashable, Sendable {
     case loopbackOnly, certificateExpired, noTrustedProxy, untrustedProxy, allProxiesTrusted
     case noMail, mailFailing, backupDamaged, noScreening, mailDeferred, mailQuotaExhausted
     case certificateRefused, certificateExpiring, weakSecret, flawedProxy, unstatedProxyProtocol
+    case plainAdmin
   }
 
   public init() {}

@@ -337,6 +337,8 @@ class Cluster:
         self.customers = {}
         # A context that trusts the nodes, where they speak TLS with clients.
         self.tls = None
+        # Set if only the admin ports use TLS.
+        self.admin_tls = None
 
     def __enter__(self):
         for node in range(self.count):
@@ -426,7 +428,8 @@ class Cluster:
     def admin(self, method, path, body=None, node=0, timeout=10):
         headers = {"Authorization": f"Bearer {self.token}"}
         raw = json.dumps(body).encode() if body is not None else b""
-        status, _, parsed = exchange(self.admin_ports[node], method, path, raw, headers, timeout, self.tls)
+        status, _, parsed = exchange(
+            self.admin_ports[node], method, path, raw, headers, timeout, self.tls or self.admin_tls)
         if status >= 300:
             raise Refused(status, parsed)
         return parsed

@@ -131,6 +131,41 @@ def test_the_service_approves_a_sign_up_and_locks_but_never_unlocks(cluster):
     assert (cluster.kyc.ask(f"{path}/unlock", {})[0], state()) == (403, ("locked", 2))
 
 
+def test_the_service_does_not_start_without_a_provider(cluster):
+    command = [sys.executable, ROOT / "demo/kyc.py", "--port", str(free_ports(1)[0])]
+    done = subprocess.run(command, env=cluster.kyc.environment(), capture_output=True, text=True, timeout=30)
+    assert done.returncode == 2 and "set PROVIDER" in done.stderr and "pass --simulate" in done.stderr
+
+
+def test_the_service_does_not_start_with_a_remote_url_without_tls(cluster):
+    command = [sys.executable, ROOT / "demo/kyc.py", "--simulate", "--port", str(free_ports(1)[0])]
+    variables = cluster.kyc.environment() | {"CASTLE_ADMIN_URLS": "http://node.invalid:7081"}
+    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=30)
+    assert done.returncode == 2 and "http://node.invalid:7081 would carry the token in clear" in done.stderr
+
+
+def test_an_adapted_copy_obeys_only_its_provider(cluster, tmp_path):
+    eve = customer(cluster, "eve@example.com")
+    person = eve.send("GET", "me")["person"]
+    (tmp_path / "kyc.py").write_text((ROOT / "demo/kyc.py").read_text().replace("PROVIDER: Provider | None = None", """
+class Own:
+    def start(self, person):
+        return f"Own check of {person}"
+
+    def verdict(self, headers, body):
+        if headers.get("Signature") != "valid":
+            raise Failure(403, "The signature is invalid.")
+        return int(body), "approved"
+
+PROVIDER = Own()"""))
+    with example_service(cluster.kyc, [tmp_path / "kyc.py"]) as page:
+        assert f"Own check of {person}" in requests.get(link_of(eve).replace(cluster.page, page), timeout=60).text
+        for signature, status in (("forged", 403), ("valid", 200)):
+            response = requests.post(f"{page}/callback", str(person), headers={"Signature": signature}, timeout=60)
+            assert response.status_code == status
+            assert (cluster.kyc.ask(f"people/{person}")[1]["level"] == 2) == (signature == "valid")
+
+
 def test_the_service_sees_neither_operators_nor_email_addresses(cluster):
     invited(cluster, "ann", "support")
     path = f"people/{ok(cluster, 'person', 'show', 'ann')['person']}"

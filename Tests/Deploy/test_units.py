@@ -28,13 +28,14 @@ http.server.HTTPServer(("127.0.0.1", 8089), Receiver).serve_forever()
 
 
 def admin_urls(members: list[int]) -> str:
-    return ",".join(f"http://10.71.0.{member}:7081" for member in members)
+    return ",".join(f"https://10.71.0.{member}:7081" for member in members)
 
 
 def install(site: Site, node: int, members: list[int], state: str) -> Machine:
     machine = site.machine(f"10.71.0.{node}")
     machine.write("/etc/profile.d/castle.sh",
-                  f"export CASTLE_ADMIN_URLS={admin_urls(members)} CASTLE_ADMIN_TOKEN_FILE=/etc/castle/admin.token\n")
+                  f"export CASTLE_ADMIN_URLS={admin_urls(members)} CASTLE_ADMIN_TOKEN_FILE=/etc/castle/admin.token\n"
+                  "export CASTLE_CA=/etc/castle-admin-ca.pem\n")
     machine.start()
     peers = ",".join(f"{member}=10.71.0.{member}:9081" for member in members)
     machine.shell(f"""
@@ -50,6 +51,12 @@ def install(site: Site, node: int, members: list[int], state: str) -> Machine:
     return machine
 
 
+def share_certificates(nodes: Nodes) -> None:
+    certificates = "".join(machine.shell("cat /etc/castle/admin-tls.pem") + "\n" for machine in nodes.values())
+    for machine in nodes.values():
+        machine.shell(f"echo '{certificates}' >/etc/castle-admin-ca.pem")
+
+
 def shown(machine: Machine, name: str) -> str:
     return machine.shell(f"systemctl show --value --property {name} castle")
 
@@ -63,6 +70,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 @pytest.fixture(scope="module")
 def nodes(site: Site) -> Nodes:
     made = {node: install(site, node, [1, 2, 3], "new") for node in (1, 2, 3)}
+    share_certificates(made)
     made[1].shell("exctl health --wait 120; exctl account create early")
     return made
 
@@ -191,6 +199,7 @@ def test_a_purge_stops_the_node_and_leaves_its_data(nodes: Nodes) -> None:
 def test_a_lost_machine_is_replaced(site: Site, nodes: Nodes) -> None:
     nodes.pop(2).stop()
     nodes[4] = install(site, 4, [1, 3, 4], "existing")
+    share_certificates(nodes)
     nodes[4].shell("exctl member replace 2 --with 4 --wait 120; exctl health --wait 120; exctl verify")
     assert sorted(member["id"] for member in json.loads(nodes[4].shell("exctl member list -o json"))) == [1, 3, 4]
     nodes[4].shell(f"CASTLE_ADMIN_URLS={admin_urls([4])} exctl account show early")

@@ -39,9 +39,10 @@ class Exchange(FIXCluster):
         self.stack = contextlib.ExitStack()
         self.genesis = self.folder / "genesis.json"
         self.genesis.write_text(json.dumps(GENESIS))
+        fronts = ",".join(f"IP:{front_address(node)},DNS:{name_server.name(node)}" for node in range(COUNT))
         run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=castle "
-            f"-addext subjectAltName=IP:127.0.0.1 -keyout {self.folder}/tls.key -out {self.folder}/tls.pem")
-        self.trust = ssl.create_default_context(cafile=self.folder / "tls.pem")
+            f"-addext subjectAltName=IP:127.0.0.1,{fronts} -keyout {self.folder}/tls.key -out {self.folder}/tls.pem")
+        self.trust = self.admin_tls = ssl.create_default_context(cafile=self.folder / "tls.pem")
 
     def __exit__(self, *failure):
         self.stack.close()
@@ -62,6 +63,7 @@ class Exchange(FIXCluster):
             "--admin-listen": f"{front}:{ADMIN}", "--fix-listen": f"{front}:{FIX}",
             "--fix-market-listen": f"{front}:{FIX_MARKET}", "--tls-ports": "fix",
             "--tls-certificate": self.folder / "tls.pem", "--tls-key": self.folder / "tls.key",
+            "--admin-tls-certificate": self.folder / "tls.pem", "--admin-tls-key": self.folder / "tls.key",
             "--trusted-proxies": f"{front[:-1]}1/32", "--public-url": "https://castle.test"}
         if self.regions:
             priorities = dict(re.findall(r"\| `(\w)` \| (\d+) \|", guides.read("regions")))
@@ -72,11 +74,11 @@ class Exchange(FIXCluster):
 
     def shell(self, script, nodes=None):
         """Runs commands of exctl, and returns the exit code and all output."""
-        urls = ",".join(f"http://{front_address(node)}:{ADMIN}" for node in nodes or range(self.count))
+        urls = ",".join(f"https://{front_address(node)}:{ADMIN}" for node in nodes or range(self.count))
         done = subprocess.run(
             ["bash", "-ec", script], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, env={
                 "PATH": f"{BUILD}:{os.environ['PATH']}", "CASTLE_ADMIN_URLS": urls,
-                "CASTLE_ADMIN_TOKEN_FILE": str(self.folder / "admin.token")})
+                "CASTLE_CA": str(self.folder / "tls.pem"), "CASTLE_ADMIN_TOKEN_FILE": str(self.folder / "admin.token")})
         return done.returncode, done.stdout + done.stderr
 
     def is_ready(self, node):

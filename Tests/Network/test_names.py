@@ -52,5 +52,5 @@ def test_exctl_follows_a_name_to_its_new_address(hosts):
     with Exchange(hosts) as exchange:
         hosts.names.faults[0] = "10.88.9.2"
         threading.Timer(2, hosts.names.faults.update, [{0: front_address(0)}]).start()
-        code, said = exchange.shell(f"exctl health --wait 15 --admin-urls http://{name(0)}:{ADMIN}")
+        code, said = exchange.shell(f"exctl health --wait 15 --admin-urls https://{name(0)}:{ADMIN}")
         assert code == 0, said

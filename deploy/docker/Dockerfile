@@ -18,7 +18,7 @@ COPY castle_*.deb /tmp/
 # hadolint ignore=DL3008
 RUN apt-get update \
   && apt-get install -y --no-install-recommends ca-certificates curl librdkafka1 openssl python3 /tmp/castle_*.deb \
-  && rm -rf /tmp/castle_*.deb /var/lib/apt/lists/*
+  && rm -rf /tmp/castle_*.deb /etc/castle/admin-tls.* /var/lib/apt/lists/*
 
 USER 65532:65532
 WORKDIR /var/lib/castle

@@ -9,13 +9,22 @@ import Replica
 import Schema
 import Support
 
-/// A request's sender, if it is a backup or a connector.
+/// A request's sender, as one kind of client.
 public struct CallingTool: Sendable {
   public let kind: ReleaseRecord.Tool
-  /// Whether it is of an earlier release than this node.
+  /// Whether it is of an earlier release than this node or, for `plainClient`, lacks TLS.
   public let isOld: Bool
   public let address: String
 
+  /// Describes the sender of a request without TLS. No other request shows that it has changed, because one machine
+  /// can run several clients.
+  init(exposing request: HTTPRequest) {
+    (kind, isOld) = (.plainClient, true)
+    address = request.address.ip?.description ?? request.address.group
+  }
+
+  /// Returns `nil` unless the sender is a backup or a connector.
+  ///
   /// - Parameter route: the path of the request's row in the route table.
   init?(_ request: HTTPRequest, route: String) {
     let agent = (request.browser?.program ?? "").split(separator: "/", maxSplits: 1)
@@ -39,12 +48,31 @@ public struct CallingTool: Sendable {
 
 extension ReleaseRecord.Tool {
   /// The name of the binary.
-  public var program: String { self == .backup ? "exctl" : "excustody" }
+  var program: String { self == .backup ? "exctl" : "excustody" }
+
+  /// What an outdated client of this kind is called and does, and the remedy.
+  public var shortcoming: (client: String, problem: String, remedy: String) {
+    self == .plainClient
+      ? ("client", "uses the admin API without TLS", "give it an https URL")
+      : ("\(self)", "runs an earlier release", "upgrade \(program)")
+  }
+}
+
+extension AdminAPI {
+  /// The response to another machine's request without TLS.
+  public static var needsTLS: Response {
+    AdminResponse.error(
+      AdminFailure(
+        403,
+        "the admin port serves other machines only with TLS; use an https URL, and set admin-tls-certificate on the node",
+        code: "tls"))
+  }
 }
 
 extension AdminContext {
-  /// Records the request of a backup or connector, and rejects it if that tool does not know the behaviour version.
+  /// Records an authorised request's sender. Rejects a backup or connector that does not know the behaviour version.
   func admitTool(route: String) throws(AdminRequestError) {
+    if request.isExposed { status.noteTool(CallingTool(exposing: request)) }
     guard let tool = CallingTool(request, route: route) else { return }
     status.noteTool(tool)
     // From release 0.6 on, a connector's writes name its lease.

@@ -71,8 +71,9 @@ public struct PendingRaise: Sendable {
     }
     let minutes = (longest.seconds + 59) / 60
     let time = minutes <= 60 ? "\(minutes) min" : "\((minutes + 59) / 60) h"
+    let (client, problem, remedy) = tool.shortcoming
     obstacles.append(
-      "a \(tool) that runs an earlier release (upgrade \(tool.program); the log of node \(longest.node) has its"
+      "a \(client) that \(problem) (\(remedy); the log of node \(longest.node) has its"
         + " address; if it is upgraded or gone, the wait ends within \(time))")
   }
 

@@ -46,6 +46,9 @@ struct TargetOptions: ParsableArguments {
     }
     guard let admins = (adminUrls ?? environment("CASTLE_ADMIN_URLS")).flatMap({ NodeURL.list($0) })
     else { throw BenchError("no admin URLs specified; pass --admin-urls or set CASTLE_ADMIN_URLS") }
+    if let plain = admins.first(where: { !$0.isSecure && !$0.isLoopback }) {
+      throw BenchError("\(plain) would carry the admin token in clear; use an https URL")
+    }
     guard admins.count >= clients.count else {
       throw BenchError(
         "--urls has \(clients.count) nodes, but --admin-urls has \(admins.count); list the same nodes in both"

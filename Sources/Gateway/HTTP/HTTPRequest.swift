@@ -25,6 +25,8 @@ public struct HTTPRequest: Sendable {
   /// Header `Authorization` (the admin port).
   public var authorization: String?
   public var address: ClientAddress
+  /// Whether another machine has sent the request to the admin port without TLS.
+  public var isExposed = false
   /// Set for requests that have a cookie or a path under `/castle/`.
   public var browser: BrowserHeaders?
 

@@ -109,15 +109,6 @@ struct NodeFlags: ParsableArguments {
       """)
   var sharedListen: String?
   @Option(
-    help: """
-      A PEM certificate chain that enables TLS on the client, admin and FIX ports. Reloaded when \
-      the file changes (default: none).
-      """)
-  var tlsCertificate: String?
-  @Option(
-    help: "The PEM private key (mode 0600) for --tls-certificate (default: none).")
-  var tlsKey: String?
-  @Option(
     name: .customLong("public-url"),
     help: """
       The URL at which customers reach the exchange, such as https://castle.example. Used in \
@@ -126,6 +117,7 @@ struct NodeFlags: ParsableArguments {
       """)
   var publicURL: String?
   @Flag(help: "Print the version.") var version = false
+  @OptionGroup(title: "TLS") var tls: TLSFlags
   @OptionGroup(title: "Leader election") var election: ElectionFlags
   @OptionGroup(title: "Client limits") var limits: LimitFlags
   @OptionGroup(title: "Disk space") var space: SpaceFlags
@@ -144,14 +136,42 @@ struct NodeFlags: ParsableArguments {
       (.outcomes, outcomesMax), (.addedSyncDelay, addedSyncDelayUs),
       (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
       (.clusterState, clusterState), (.eventDays, eventsDays),
-      (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
+      (.sharedListen, sharedListen),
       (.publicURL, publicURL),
     ]
     let all = [
-      own, election.values, limits.values, space.values, history.values, pages.values, mail.values,
+      own, tls.values, election.values, limits.values, space.values, history.values, pages.values,
+      mail.values,
       logs.values, endpoints.values,
     ].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
+  }
+}
+
+struct TLSFlags: ParsableArguments {
+  @Option(
+    help: """
+      A PEM certificate chain that enables TLS on the client, admin and FIX ports. Reloaded when \
+      the file changes (default: none).
+      """)
+  var tlsCertificate: String?
+  @Option(
+    help: "The PEM private key (mode 0600) for --tls-certificate (default: none).")
+  var tlsKey: String?
+  @Option(
+    help: """
+      A PEM certificate chain for the admin port alone. Other machines can use the admin API only with TLS \
+      (default: --tls-certificate).
+      """)
+  var adminTlsCertificate: String?
+  @Option(help: "The PEM private key (mode 0600) for --admin-tls-certificate (default: none).")
+  var adminTlsKey: String?
+
+  var values: [(SettingName, String?)] {
+    [
+      (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
+      (.adminCertificate, adminTlsCertificate), (.adminKey, adminTlsKey),
+    ]
   }
 }
 

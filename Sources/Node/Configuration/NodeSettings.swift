@@ -52,8 +52,8 @@ struct NodeSettings {
   var peers: [PeerAddress]
   /// The token that authenticates admin requests.
   var adminToken: [UInt8]
-  /// The secret that authenticates peers, which may be absent only if they are on loopback, and its replacement during a
-  /// rotation.
+  /// The secret that authenticates peers, which may be absent only if they are on loopback, and its replacement
+  /// during a rotation.
   private let secrets: (current: SecretForms, next: SecretForms)
   var clusterSecrets: [[UInt8]] { secrets.current.all }
   var nextSecrets: [[UInt8]] { secrets.next.all }
@@ -83,6 +83,8 @@ struct NodeSettings {
   var web: WebSettings
   /// If set, the FIX ports use TLS.
   var certificate: TLSFiles?
+  /// If set, the admin port uses it instead, and also accepts connections without TLS.
+  var adminCertificate: TLSFiles?
   /// The URL at which customers reach the exchange.
   var publicURL: PublicURL?
   /// The mail server settings; `nil` disables email.
@@ -125,7 +127,9 @@ struct NodeSettings {
     history = try HistorySettings(sources)
     trustedProxies = try Self.trustedProxies(sources)
     optionalPorts = try OptionalPorts(sources)
-    certificate = try Self.certificate(sources)
+    certificate = try Self.files(.tlsCertificate, .tlsKey, sources)
+    if certificate == nil { try sources.reject([.tlsPorts], without: .tlsCertificate) }
+    adminCertificate = try Self.files(.adminCertificate, .adminKey, sources)
     publicURL = try Self.publicURL(sources)
     web = try WebSettings(sources, publicURL)
     mail = try MailSettings(sources, publicURL)
@@ -178,14 +182,20 @@ struct NodeSettings {
   }
 
   /// Whether customers may log in at this node.
-  var clientLogin: LoginAccess { login(at: [clientListen] + (sharedListen.map { [$0] } ?? [])) }
+  var clientLogin: LoginAccess {
+    LoginAccess(
+      listen: [clientListen] + (sharedListen.map { [$0] } ?? []), hasCertificate: tls != nil,
+      publicURL: publicURL)
+  }
 
   /// Whether operators may log in at this node.
-  var adminLogin: LoginAccess { login(at: [adminListen]) }
-
-  private func login(at ports: [NodeAddress]) -> LoginAccess {
-    LoginAccess(listen: ports, hasCertificate: tls != nil, publicURL: publicURL)
+  var adminLogin: LoginAccess {
+    LoginAccess(
+      listen: [adminListen], hasCertificate: (adminCertificate ?? tls) != nil, publicURL: publicURL)
   }
+
+  /// Whether other machines can reach the admin port, but not with TLS.
+  var lacksAdminTLS: Bool { !adminListen.isLoopback && (adminCertificate ?? tls) == nil }
 
   private func checkExposure() throws(SettingError) {
     guard clusterSecrets.isEmpty else { return }
@@ -328,14 +338,14 @@ struct NodeSettings {
     return proxies
   }
 
-  private static func certificate(_ sources: SettingSources) throws(SettingError) -> TLSFiles? {
-    guard sources[.tlsCertificate] != nil || sources[.tlsKey] != nil else {
-      try sources.reject([.tlsPorts], without: .tlsCertificate)
-      return nil
-    }
+  private static func files(
+    _ certificate: SettingName, _ key: SettingName, _ sources: SettingSources
+  )
+    throws(SettingError) -> TLSFiles?
+  {
+    guard sources[certificate] != nil || sources[key] != nil else { return nil }
     return TLSFiles(
-      certificate: try required(.tlsCertificate, sources).text,
-      key: try required(.tlsKey, sources).text)
+      certificate: try required(certificate, sources).text, key: try required(key, sources).text)
   }
 
   private static func publicURL(_ sources: SettingSources) throws(SettingError) -> PublicURL? {

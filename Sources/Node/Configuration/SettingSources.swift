@@ -69,6 +69,8 @@ enum SettingName: String, CaseIterable {
   case tlsCertificate = "tls-certificate"
   case tlsKey = "tls-key"
   case tlsPorts = "tls-ports"
+  case adminCertificate = "admin-tls-certificate"
+  case adminKey = "admin-tls-key"
   case publicURL = "public-url"
   case passkeyDomain = "passkey-rp-id"
   case adminPasskeyDomain = "admin-passkey-rp-id"
@@ -108,7 +110,10 @@ enum SettingName: String, CaseIterable {
   /// Whether the value is the path of a file or directory.
   var isPath: Bool {
     rawValue.hasSuffix("-file") || rawValue.hasSuffix("-dir")
-      || [.genesis, .config, .webLogo, .tlsCertificate, .tlsKey, .accessLog].contains(self)
+      || [
+        .genesis, .config, .webLogo, .tlsCertificate, .tlsKey, .adminCertificate, .adminKey,
+        .accessLog,
+      ].contains(self)
   }
 
   /// The quotes and comments of the value. In a list, a comment after `;` could hide further items.

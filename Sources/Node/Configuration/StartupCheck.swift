@@ -6,6 +6,7 @@
 import Disk
 import Glibc
 import NIOCore
+import Schema
 import Storage
 import Support
 import Wire
@@ -42,7 +43,8 @@ struct StartupCheck {
           message, in: isGiven ? listener.setting : other.setting,
           related: [listener.setting, other.setting]))
     }
-    check(.tlsCertificate) { _ = try certificate() }
+    check(.tlsCertificate) { _ = try certificate(isAdmin: false) }
+    check(.adminCertificate) { _ = try certificate(isAdmin: true) }
     if let path = settings.logs.accessLog { check(.accessLog) { try Self.checkAccessLog(path) } }
     // The genesis is used only for a new directory. A partial file may leave the directory to the command line.
     var isNew: Bool?
@@ -61,7 +63,11 @@ struct StartupCheck {
   /// are not errors, because systemd never retries a unit whose configuration check has failed. An address can appear
   /// later during boot, and a node with a bad chain still votes.
   var warnings: [String] {
-    [try? certificate()?.objection].compactMap { $0 }
+    let plain =
+      "--admin-listen \(settings.adminListen) has no TLS, so from behaviour version \(Behaviour.adminTLS) it serves other "
+      + "machines only health checks and metrics: set --admin-tls-certificate and --admin-tls-key"
+    return [false, true].compactMap { try? certificate(isAdmin: $0)?.objection }
+      + (settings.lacksAdminTLS ? [plain] : [])
       + listeners.filter { !$0.isLocal }.map {
         "--\($0.setting.rawValue) \($0.address): this machine has no such address, so the node cannot listen there"
       }
@@ -76,8 +82,10 @@ struct StartupCheck {
       related: [.clusterSecretFile, .clusterState])
   }
 
-  private func certificate() throws -> CertificateChoice? {
-    try settings.certificate.map { try CertificateChoice($0, saved: SavedCertificate(settings)) }
+  private func certificate(isAdmin: Bool) throws -> CertificateChoice? {
+    try (isAdmin ? settings.adminCertificate : settings.certificate).map {
+      try CertificateChoice($0, saved: SavedCertificate(settings, isAdmin: isAdmin))
+    }
   }
 
   private var listeners: [Listener] {

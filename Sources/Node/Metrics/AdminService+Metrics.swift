@@ -200,15 +200,15 @@ extension AdminService {
 
   /// The gauges for the TLS certificate. Empty without a certificate, so that the expiry alert does not fire.
   private var certificateGauges: [(name: String, help: String, value: String)] {
-    guard let certificate else { return [] }
+    guard let end = certificates.end else { return [] }
     return [
       (
         "tls_certificate_end_seconds", "Unix time at which the TLS certificate chain expires.",
-        "\(certificate.end)"
+        "\(end)"
       ),
       (
         "tls_certificate_refused", "1 if the TLS files are unusable for clients.",
-        certificate.objection == nil ? "0" : "1"
+        certificates.isRefused ? "1" : "0"
       ),
     ]
   }

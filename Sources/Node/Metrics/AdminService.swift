@@ -43,14 +43,13 @@ final class AdminService: HTTPService {
   let facts: NodeInfo
   let loops: [LoopState]
   let peers: PeerNetwork
-  /// The node's certificate; `nil` without TLS.
-  let certificate: CertificateReloader?
+  let certificates: NodeCertificates
   private let stopping = Atomic<Bool>(false)
   private let demo = Drills.demo()
 
   init(
     api: AdminAPI, secrets: SecretBox, files: NodeFiles, shared: NodeShared, queues: NodeQueues,
-    facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?,
+    facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificates: NodeCertificates,
     proxyWatch: ProxyWatch
   ) {
     self.proxyWatch = proxyWatch
@@ -65,7 +64,7 @@ final class AdminService: HTTPService {
     self.facts = facts
     self.loops = loops
     self.peers = peers
-    self.certificate = certificate
+    self.certificates = certificates
   }
 
   /// Applies reloaded settings: the admin token and the values shown to operators.
@@ -105,6 +104,16 @@ final class AdminService: HTTPService {
       case .audited(let note, let control): runner.run(control, after: note, slot, on: loop)
       }
     }
+  }
+
+  /// Returns the error for a request that has come from another machine without TLS, or `nil` if it is served. That
+  /// includes the console's pages, so that nobody types a password into them.
+  @Sendable func refusal(ofExposed path: String) -> Response? {
+    // A node without a state has the first version, and may belong to a new cluster.
+    let isUpgrading = (Behaviour.first + 1..<Behaviour.adminTLS).contains(
+      shared.catalog.withLock { $0.behaviour })
+    return isUpgrading || ["/metrics", "/health/live", "/health/ready"].contains(path)
+      ? nil : AdminAPI.needsTLS
   }
 
   func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
@@ -185,7 +194,7 @@ final class AdminService: HTTPService {
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
       + facts.settings.web.branding.ignoredErrors + peers.nameWarnings
-    problems.warnings += certificate?.warnings ?? []
+    problems.warnings += certificates.all.flatMap(\.warnings)
     problems.warnings += shared.stateMetrics.funds.withLock { $0.warnings }
     if shared.catalog.withLock({ $0.isClosed }) {
       problems.warnings.append("the exchange is closed to customers: see 'exctl restore status'")

@@ -114,11 +114,12 @@ extension AdminService {
   private func has(_ gap: NodeStatusReport.Gap) -> Bool {
     let settings = facts.settings
     return switch gap {
-    case .plainHTTP: settings.clientLogin == .refused || settings.adminLogin == .refused
+    case .plainHTTP: settings.clientLogin == .refused
+    case .plainAdmin: settings.lacksAdminTLS
     case .loopbackOnly: settings.clientLogin == .loopback
-    case .certificateExpired: certificate.map { $0.end < SystemClock.wall() / 1_000_000 } ?? false
-    case .certificateRefused: certificate?.objection != nil
-    case .certificateExpiring: certificate?.expiresSoon ?? false
+    case .certificateExpired: certificates.end.map { $0 < SystemClock.wall() / 1_000_000 } ?? false
+    case .certificateRefused: certificates.isRefused
+    case .certificateExpiring: certificates.all.contains(where: \.expiresSoon)
     case .noTrustedProxy:
       settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
     case .untrustedProxy: shared.bans.warning != nil

@@ -20,6 +20,7 @@ final class ReleaseClock: Sendable {
   private static let version: UInt16 = 1
   /// The minimum time between two log lines about old tools of one kind, in microseconds.
   private static let logInterval: Int64 = 600_000_000
+  private static let addressesMax = 64
 
   private let directory: DataDirectory
   private let nonce: UInt64
@@ -33,8 +34,10 @@ final class ReleaseClock: Sendable {
 
   private struct State {
     var record: ReleaseRecord
-    /// The address of each kind's last old tool, and when it may be logged again.
-    var oldTools: [ReleaseRecord.Tool: (address: String, logsFrom: Int64)] = [:]
+    /// The addresses of each kind's old tools. Beyond `addressesMax`, the wait is no longer shortened.
+    var oldTools: [ReleaseRecord.Tool: Set<String>] = [:]
+    /// When each kind may be logged again.
+    var logsFrom: [ReleaseRecord.Tool: Int64] = [:]
   }
 
   init(_ directory: DataDirectory, _ history: DirectoryHistory, log: Logger) {
@@ -60,22 +63,24 @@ final class ReleaseClock: Sendable {
     let (time, now) = (runTime, SystemClock.monotonic())
     let isLogged = state.withLock { state in
       state.record.runTime = time
-      let last = state.oldTools[tool.kind]
+      var addresses = state.oldTools[tool.kind] ?? []
+      guard addresses.count < Self.addressesMax || tool.isOld else { return false }
+      defer { state.oldTools[tool.kind] = addresses }
       guard tool.isOld else {
-        if last?.address == tool.address { state.record.noteUpgraded(tool.kind) }
+        if addresses.remove(tool.address) != nil, addresses.isEmpty {
+          state.record.noteUpgraded(tool.kind)
+        }
         return false
       }
       state.record.noteOld(tool.kind)
-      let logsFrom = last?.logsFrom ?? now
-      state.oldTools[tool.kind] = (
-        tool.address, logsFrom <= now ? now + Self.logInterval : logsFrom
-      )
-      return logsFrom <= now
+      let isNew = addresses.count < Self.addressesMax && addresses.insert(tool.address).inserted
+      guard isNew || state.logsFrom[tool.kind] ?? now <= now else { return false }
+      state.logsFrom[tool.kind] = now + Self.logInterval
+      return true
     }
     guard isLogged else { return }
-    log.warning(
-      "the \(tool.kind) at \(tool.address) runs an earlier release: upgrade its \(tool.kind.program)"
-    )
+    let (client, problem, remedy) = tool.kind.shortcoming
+    log.warning("the \(client) at \(tool.address) \(problem): \(remedy)")
   }
 
   /// Stores the record while the cluster is below this release's behaviour version. Blocks on the disk.

@@ -7,14 +7,16 @@ import Wire
 
 /// A node's input to the automatic raise of the behaviour version. Times are in seconds of run time.
 public struct ReleaseRecord: Hashable, Sendable {
-  /// A kind of client that works only up to the newest behaviour version of its own release.
+  /// A kind of client that the next behaviour version would cut off.
   public enum Tool: Int, CaseIterable, Sendable {
     /// An `exctl` that copies snapshots or the log.
     case backup = 0
     case connector
+    /// Any client of the admin API that comes from another machine without TLS.
+    case plainClient
 
-    /// How long an old tool is expected back. A backup can be a daily job, but a connector polls all the time.
-    var absence: UInt32 { self == .backup ? 25 * 3600 : 3600 }
+    /// How long an old tool is expected back. A connector polls all the time, but the others can be daily jobs.
+    var absence: UInt32 { self == .connector ? 3600 : 25 * 3600 }
   }
 
   /// How long an old tool is expected back once it seems to be upgraded. An old process may still run beside the new.
@@ -29,7 +31,7 @@ public struct ReleaseRecord: Hashable, Sendable {
   /// Records that a tool of an earlier release has just sent a request.
   public mutating func noteOld(_ tool: Tool) { waitEnds[tool.rawValue] = time(after: tool.absence) }
 
-  /// Records that a current tool has just sent a request from the address of the last old one.
+  /// Records that a current tool has just sent a request from the only address that still had an old one.
   public mutating func noteUpgraded(_ tool: Tool) {
     waitEnds[tool.rawValue] = min(waitEnds[tool.rawValue], time(after: Self.upgradedAbsence))
   }

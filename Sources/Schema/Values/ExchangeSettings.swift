@@ -261,6 +261,9 @@ public enum Behaviour {
   /// connector has sent, and nobody else can cancel what they may have paid by hand.
   @inlinable public static var checkedOperators: UInt32 { 24 }
 
+  /// The admin API takes no request from another machine without TLS.
+  @inlinable public static var adminTLS: UInt32 { 24 }
+
   /// The lowest version at which a node serves: the newest one of the previous release. Earlier versions exist only to
   /// replay stored logs.
   @inlinable public static var minimum: UInt32 { 23 }

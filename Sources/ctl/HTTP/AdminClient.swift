@@ -23,7 +23,9 @@ struct AdminClient {
   /// The authenticator code, for calls that require one.
   var code: String?
   /// Sends one request. Tests substitute their own.
-  var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = { $0.run() }
+  var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = {
+    $0.runAsAdmin()
+  }
 
   /// A request to the admin API.
   struct Call {

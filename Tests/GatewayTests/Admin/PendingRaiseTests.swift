@@ -61,7 +61,9 @@ import Testing
     #expect(Self.raise { $0.statusReport[Self.reader]?.time += shift }?.isDue == true)
   }
 
-  @Test(arguments: [(.backup, 25 * 3600), (.connector, 3600)] as [(ReleaseRecord.Tool, UInt32)])
+  @Test(
+    arguments: [(.backup, 25 * 3600), (.connector, 3600), (.plainClient, 25 * 3600)]
+      as [(ReleaseRecord.Tool, UInt32)])
   func `an old tool delays the raise until it is upgraded or gone`(
     tool: ReleaseRecord.Tool, absence: UInt32
   ) {

@@ -4,6 +4,7 @@
 
 import Gateway
 import NIOHTTP1
+import Support
 
 /// The addresses of one connection.
 struct ConnectionPeer {
@@ -12,8 +13,15 @@ struct ConnectionPeer {
   /// The source in the PROXY header.
   var announced: ClientAddress?
   var port = TrustedProxies.Port.client
+  var hasTLS = false
   /// The port's options, because a reload changes the trusted proxies of open connections too.
   var options: HTTPServer.Options?
+
+  /// Whether this is a connection to the admin port that others on the network can read.
+  var isExposed: Bool {
+    port == .admin && !hasTLS
+      && address.ip.map { !NodeAddress(host: "\($0)", port: 0).isLoopback } ?? false
+  }
 
   /// Returns the client of a request, or `nil` if the connection does not come from a trusted proxy.
   func client(_ headers: HTTPHeaders, path: String) -> ClientAddress? {

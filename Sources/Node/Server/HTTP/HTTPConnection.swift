@@ -259,7 +259,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     let headers = head.headers
     let (path, query) = HTTPHeadCheck.split(target: head.uri)
     let sender = sender(headers, path: path)
-    var rejection: Response?
+    let isExposed = peer.isExposed
+    var rejection = isExposed ? peer.options?.refusal?(path) : nil
     // Any request may be an upgrade, because clients reuse idle connections for WebSockets.
     if headers.contains(name: "upgrade"), slots.isEmpty, let upgradeContext, let permit {
       switch upgradeContext.upgrade.evaluate(
@@ -295,6 +296,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       authorization: headers.first(name: "authorization"), address: sender)
     request.browser = BrowserHeaders(headers, path: path)
     request.accept = headers.first(name: "accept")
+    request.isExposed = isExposed
     // Admin requests can take minutes and are left out of the latency histogram.
     let times = permit == nil ? nil : loop.metrics.requestTimes
     var slot = ResponseSlot(connection: self, number: number, times: times)

@@ -24,9 +24,13 @@ struct HTTPServer {
     var site: WebSite?
     /// The source of the port's TLS certificate; `nil` disables TLS.
     var certificate: CertificateReloader?
+    /// Whether a port with a certificate also accepts connections without TLS.
+    var allowsPlaintext = false
     /// Returns the trusted proxies. A reload can change them.
     var proxies: @Sendable () -> TrustedProxies
     var proxyWatch = ProxyWatch()
+    /// Returns the error, if any, for a path that another machine requests without TLS.
+    var refusal: (@Sendable (String) -> Response?)?
 
     fileprivate func isFromProxy(_ channel: any Channel) -> Bool {
       proxies().contains(ClientAddress(channel.remoteAddress?.ipAddress ?? ""))
@@ -112,7 +116,8 @@ struct HTTPServer {
     if let certificate = options.certificate {
       let pipeline = channel.pipeline.syncOperations
       if options.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }
-      try pipeline.addHandler(TLSGate { certificate.context })
+      try pipeline.addHandler(
+        TLSGate(allowsPlaintext: options.allowsPlaintext) { certificate.context })
     }
     try overLimit.reject(channel)
   }
@@ -140,7 +145,10 @@ struct HTTPServer {
         })
     }
     if let certificate = options.certificate {
-      try pipeline.addHandler(TLSGate { certificate.context })
+      let tls = TLSGate(allowsPlaintext: options.allowsPlaintext) { certificate.context }
+      connection.peer.hasTLS = true
+      tls.onPlaintext = { [unowned connection] in connection.peer.hasTLS = false }
+      try pipeline.addHandler(tls)
     }
     if let upgrade {
       connection.upgradeContext = UpgradeContext(upgrade: upgrade, decoder: decoder)

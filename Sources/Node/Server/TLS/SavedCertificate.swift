@@ -10,15 +10,15 @@ import Gateway
 import Glibc
 import Wire
 
-/// The file `tls` in the data directory.
+/// The file `tls` in the data directory, or `admin-tls` for the admin port's own pair.
 struct SavedCertificate: Sendable {
   private static let version: UInt16 = 1
 
   private let path: String
   private let boxes: [SecretBox]
 
-  init(_ settings: NodeSettings) {
-    path = DiskPath.join(settings.dataDirectory, "tls")
+  init(_ settings: NodeSettings, isAdmin: Bool = false) {
+    path = DiskPath.join(settings.dataDirectory, isAdmin ? "admin-tls" : "tls")
     boxes = (settings.encryptionSecrets + settings.nextSecrets).map { SecretBox(clusterKey: $0) }
   }
 

@@ -8,7 +8,7 @@
 import NIOCore
 import NIOSSL
 
-/// The files of `--tls-certificate` and `--tls-key`.
+/// The files of a certificate chain and its key.
 struct TLSFiles: Sendable {
   var certificate: String
   var key: String

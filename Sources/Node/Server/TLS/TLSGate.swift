@@ -20,6 +20,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   private let context: () -> NIOSSLContext
   private let refusal: (() -> [UInt8])?
   private var isRejected = false
+  /// Called before a connection without TLS is passed on.
+  var onPlaintext: () -> Void = {}
 
   /// - Parameters:
   ///   - allowsPlaintext: whether connections without TLS are allowed.
@@ -47,6 +49,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
       } catch {
         return context.close(promise: nil)
       }
+    } else {
+      onPlaintext()
     }
     context.fireChannelRead(data)
     pipeline.removeHandler(self, promise: nil)
