@@ -1,5 +1,6 @@
 """No operator's note reaches a customer, and the customer's activity stays complete."""
 
+import base64
 import json
 
 import pytest
@@ -9,6 +10,7 @@ from mail_server import Mailbox
 from money import COLD, Owner, open_money
 from people import Clock
 from raw_socket import RawSocket, signed
+from test_exctl import exctl
 from test_mail import flags
 from test_money import send
 
@@ -91,3 +93,28 @@ def test_hidden_records_leave_no_gap_in_the_pages_of_the_activity(clock):
         pages.append(ben.send("GET", f"activity?limit=2&before={pages[-1]['next']}"))
     assert [record for page in pages for record in page["records"]] == whole["records"]
     assert all(len(page["records"]) == 2 for page in pages[:-1]) and pages[-1]["records"]
+
+
+def test_the_audit_log_withholds_the_notes_about_an_erased_customer(tmp_path):
+    with Cluster(nodes=1) as cluster:
+        for name in ("gone", "kept"):
+            customer(cluster, f"{name}@example.com")
+            cluster.admin("POST", f"/admin/v1/people/{name}@example.com/lock", {"note": f"called Mrs {name.upper()}"})
+        for step in ("close", "erase"):
+            cluster.admin("POST", f"/admin/v1/people/gone@example.com/{step}", {})
+        export = exctl(cluster, "audit", "export")[1]
+        records = b" ".join(base64.b64decode(json.loads(line)["record"]) for line in export.splitlines())
+        found = json.dumps(cluster.admin("GET", "/admin/v1/audit/search"))
+        for text in (export, records.decode("latin-1"), found):
+            assert "KEPT" in text and "GONE" not in text
+        assert cluster.admin("GET", "/admin/v1/audit/search?q=mrs+gone")["records"] == []
+        (tmp_path / "export").write_text(export)
+        assert exctl(cluster, "audit", "verify", tmp_path / "export")[0] == 0
+        # Marking a changed line as withheld does not hide the change.
+        line, = (line for line in export.splitlines() if "KEPT" in line)
+        record = json.loads(line)["record"]
+        forged = line.replace("KEPT", "LIED").replace(',"record"', ',"withheld":true,"record"').replace(
+            record, base64.b64encode(base64.b64decode(record).replace(b"KEPT", b"LIED")).decode())
+        (tmp_path / "export").write_text(export.replace(line, forged))
+        code, _, error = exctl(cluster, "audit", "verify", tmp_path / "export")
+        assert code == 1 and "was changed, or has expired" in error, error

@@ -26,7 +26,12 @@ struct AuditHandlers: AdminHandlers {
         var previous = try model.records(before: start + 1, limit: 1).first?.hash ?? cut?.hash
         var (lines, next): ([UInt8], UInt64) = ([], start)
         for record in try model.records(after: start, limit: limit) {
-          lines += AuditLine.text(record, previous: previous ?? AuditRecord.none)
+          let (shown, link) = (
+            record.withheld(model.catalog.directory), previous ?? AuditRecord.none
+          )
+          // A changed record is not marked as withheld, so that its verification fails.
+          lines += AuditLine.text(
+            shown ?? record, previous: link, isWithheld: shown != nil && record.follows(link))
           (previous, next) = (record.hash, record.number)
         }
         var response = Response(body: lines)

@@ -11,7 +11,11 @@ import Wire
 /// Formats audit records for export.
 public enum AuditLine {
   /// Returns the record as a newline-terminated line. `previous` is the preceding record's hash.
-  public static func text(_ record: AuditRecord, previous: [UInt8]) -> [UInt8] {
+  ///
+  /// - Parameter isWithheld: whether parts of the details were removed, so that the record no longer gives its hash.
+  public static func text(_ record: AuditRecord, previous: [UInt8], isWithheld: Bool = false)
+    -> [UInt8]
+  {
     var w = JSONWriter(capacity: 1024)
     w.object { w in
       w.field("number", record.number)
@@ -21,6 +25,7 @@ public enum AuditLine {
       w.field("action", record.note.action)
       write("about", record.note.subject, to: &w)
       w.field("details", record.note.details)
+      if isWithheld { w.field("withheld", true) }
       w.field("record", Base64.encode(AuditCodec.body(record)))
       w.field("previous", Hex.encode(previous))
       w.field("hash", Hex.encode(record.hash))
@@ -53,6 +58,9 @@ public struct AuditCheck {
 
   /// The number of lines verified so far.
   public private(set) var count = 0
+  /// Whether the last line withholds the details of an erased user. Only its links were checked, so the caller must
+  /// compare it with the cluster's.
+  public private(set) var isWithheld = false
   /// The number and hexadecimal hash of the last verified record.
   public private(set) var last: (number: UInt64, hash: String)?
   /// The record that precedes the first line, according to that line. It may have expired.
@@ -88,10 +96,9 @@ public struct AuditCheck {
       }
       start = AuditLogHead(number: record.number &- 1, hash: previous)
     }
-    var sum = SHA256()
-    sum.update(previous)
-    sum.update(body)
-    guard sum.finish() == hash, AuditLine.text(record, previous: previous).dropLast() == line[...]
+    isWithheld = json["withheld"] != nil
+    guard isWithheld || record.follows(previous),
+      AuditLine.text(record, previous: previous, isWithheld: isWithheld).dropLast() == line[...]
     else { throw Fault(description: "\(location) (record \(record.number)) was changed") }
     try checkCut(record)
     count += 1
@@ -114,6 +121,14 @@ public struct AuditCheck {
 extension AuditRecord {
   /// The value that the first record uses as its previous hash.
   static let none = [UInt8](repeating: 0, count: hashBytes)
+
+  /// Returns whether the record has the right hash, given that of its predecessor.
+  func follows(_ previous: [UInt8]) -> Bool {
+    var sum = SHA256()
+    sum.update(previous)
+    sum.update(AuditCodec.body(self))
+    return sum.finish() == hash
+  }
 
   /// Whether the record's number may follow a gap. Its hash still proves that no record is missing.
   fileprivate var isRestore: Bool { note.action == Self.restoreAction && actor == .edge }

@@ -118,6 +118,7 @@ struct AuditSearchHandlers: AdminHandlers {
   private static func entry(
     _ record: AuditRecord, _ filter: Filter, _ names: inout CustomerNames
   ) -> Entry? {
+    let record = record.withheld(names.model.catalog.directory) ?? record
     let note = record.note
     guard filter.actions.isEmpty || filter.actions.contains(where: note.action.hasPrefix) else {
       return nil

@@ -72,16 +72,17 @@ struct AuditCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "verify", abstract: "Verify an exported audit log offline.",
+      commandName: "verify", abstract: "Verify an exported audit log.",
       discussion: """
         Each record's hash covers the previous record, so changed, inserted and removed lines \
         are detected. To detect missing lines at the end, pass --head with the latest hash \
-        from 'exctl status'.
+        from 'exctl status'. Lines that withhold the details of an erased user are compared \
+        with the cluster's.
         """)
     @Argument(help: "A file with the output of 'exctl audit export'.") var file: String
     @Option(help: "A record hash that the file must contain (at least 16 digits).") var head:
       String?
-    @OptionGroup var printing: OutputOptions
+    @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       let wanted = head.map { $0.lowercased().filter { !$0.isWhitespace } }
@@ -89,9 +90,11 @@ struct AuditCommand: ParsableCommand {
         throw ValidationError("--head requires at least 16 digits of the hash")
       }
       var (check, isFound) = (AuditCheck(), wanted == nil)
+      var withheld: [(number: UInt64, line: [UInt8])] = []
       do {
         try Lines.each(of: file) { line, _ in
           try check.take(line)
+          if check.isWithheld, let last = check.last { withheld.append((last.number, line)) }
           if let wanted, check.last?.hash.hasPrefix(wanted) == true { isFound = true }
         }
       } catch let fault as AuditCheck.Fault {
@@ -104,15 +107,35 @@ struct AuditCommand: ParsableCommand {
             + "the export is truncated, or the hash is wrong"
         )
       }
+      try compare(withheld)
       let response = JSONValue.object([
         .init("records", .number("\(check.count)")), .init("last", .number("\(last.number)")),
         .init("hash", .string(last.hash)),
       ])
-      printing.show(response) {
+      cluster.printing.show(response) {
         """
         \(check.count) records are intact, up to record \(last.number) with the hash \
         \(last.hash)
         """
+      }
+    }
+
+    /// Compares the lines that no longer give their hashes with the cluster's.
+    private func compare(_ withheld: [(number: UInt64, line: [UInt8])]) throws {
+      for (number, line) in withheld {
+        let stored: [UInt8]
+        do {
+          stored = try cluster.client().rawResponse(
+            .get("audit?after=\(max(number, 1) - 1)&limit=1")
+          ).0.body
+        } catch {
+          throw CtlFailure(
+            "\(file) is intact, apart from \(withheld.count) records about erased users, such as record \(number), "
+              + "which only the cluster can verify: \(error)")
+        }
+        guard stored.dropLast() == line[...] else {
+          throw CtlFailure("\(file): record \(number) was changed, or has expired in the cluster")
+        }
       }
     }
   }
