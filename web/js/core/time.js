@@ -1,13 +1,12 @@
-// time: moments as people read them, all in the browser's own time zone.
+// time: moments and days in the browser's own time zone, and moments in UTC for files.
 // Not here: the exchange's clock (net/cluster).
 
 import { LOCALE } from './decimal.js';
 
 const clockForm = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 const DATE = /** @type {const} */ ({ year: 'numeric', month: '2-digit', day: '2-digit' });
-const isoForm = new Intl.DateTimeFormat('en-CA', DATE);
 // English speakers disagree about the order of day and month, so they get ISO dates.
-const dateForm = LOCALE === 'en' ? isoForm : new Intl.DateTimeFormat(LOCALE, DATE);
+const dateForm = new Intl.DateTimeFormat(LOCALE === 'en' ? 'en-CA' : LOCALE, DATE);
 
 /**
  * "03:52:20".
@@ -28,10 +27,20 @@ export const moment = (milliseconds) => `${dateForm.format(milliseconds)} ${cloc
 export const minute = (microseconds) => moment(microseconds / 1000).slice(0, -3);
 
 /**
- * Like `moment`, but the same in every language, for files.
+ * "2026-12-19T02:52:20Z", for files, whose readers do not know the browser's time zone.
  * @param {number} milliseconds
  */
-export const isoMoment = (milliseconds) => `${isoForm.format(milliseconds)} ${clockForm.format(milliseconds)}`;
+export const isoMoment = (milliseconds) => `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;
+
+/**
+ * Returns the first millisecond of a local day, or 0 before 1970. A period ends where its next day starts, because a
+ * day need not have 24 hours or start at 00:00.
+ * @param {string} day as in a date field @param {number} [later] the days to add
+ */
+export function midnight(day, later = 0) {
+  const [year, month, date] = day.split('-').map(Number);
+  return Math.max(0, new Date(year, month - 1, date + later).getTime());
+}
 
 /**
  * The clock today, the day too for what is older.

@@ -13,12 +13,12 @@ import { holdings, priceIn } from './holdings.js';
 const DAY = 86_400_000;
 
 /**
- * Every change of every balance, as the exchange's table.
+ * Every change of every balance at or after `from` and before `to`, as the exchange's table.
  * @param {number} from milliseconds @param {number} to milliseconds @param {string} [format]
  * @returns {Promise<string>} rejected with `Refused` or `Unanswered`
  */
 export const lines = (from, to, format = 'ledger') =>
-  joinedPages(`from=${Math.max(0, from) * 1000}&to=${Math.min(to, now()) * 1000}&format=${format}`, (query) =>
+  joinedPages(`from=${from * 1000}&to=${to * 1000}&format=${format}`, (query) =>
     read(`/castle/v1/statement?${query}`, { cache: 'no-store' }),
   );
 

@@ -3,6 +3,7 @@
 
 import { download } from '../core/csv.js';
 import { el } from '../core/dom.js';
+import { midnight } from '../core/time.js';
 import { desk } from '../text/operator-desk.js';
 import { actionsNamed, describe } from '../text/operator-trail.js';
 import { words } from '../text/operator.js';
@@ -13,7 +14,6 @@ import { button, choice, customer, field, filters, harmless, untrusted, when } f
 import { store } from './state.js';
 
 const w = desk.audit;
-const DAY = 86_400_000;
 
 /**
  * @typedef {{ number: number, time: number, actor: string, who: string | null, action: string,
@@ -138,11 +138,6 @@ export function auditLog() {
   const [from, until] = [w.from, w.until].map((name) => field(name, { type: 'date' }));
   /** @type {Query} */
   let query = {};
-  /** @param {HTMLInputElement} input @param {number} days @returns {number | undefined} the local midnight */
-  const midnight = ({ value }, days) => {
-    const noon = new Date(Date.parse(`${value}T12:00`) + days * DAY);
-    return value ? Math.max(0, noon.setHours(0, 0, 0, 0)) * 1000 : undefined;
-  };
   function apply() {
     const q = text.input.value.trim();
     query = {
@@ -151,8 +146,8 @@ export function auditLog() {
       orAction: actionsNamed(q).join(','),
       user: user.input.value.trim(),
       action: kind.select.value,
-      from: midnight(from.input, 0),
-      until: midnight(until.input, 1),
+      from: from.input.value ? midnight(from.input.value) * 1000 : undefined,
+      until: until.input.value ? midnight(until.input.value, 1) * 1000 : undefined,
     };
     return table.restart();
   }

@@ -3,6 +3,7 @@
 
 import { LOCALE } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
+import { midnight } from '../core/time.js';
 import { pastFills, pastOrders } from '../market/history.js';
 import { store } from '../market/state.js';
 import { t } from '../text/more.js';
@@ -22,15 +23,6 @@ const PAST = /** @type {const} */ ({
   past: { fetch: pastOrders, row: pastRow, save: saveOrders },
   fills: { fetch: pastFills, row: fillRow, save: saveFills },
 });
-
-/**
- * Midnight of a day as a date field has it, some days later.
- * @param {string} day @param {number} later
- */
-const midnight = (day, later) => {
-  const [year, month, date] = day.split('-').map(Number);
-  return new Date(year, month - 1, date + later).getTime();
-};
 
 export function history() {
   /** @type {'open' | keyof typeof PAST} */
@@ -95,7 +87,7 @@ export function history() {
     symbol: market.select.value,
     side: side.select.value,
     status: shown === 'past' ? status.select.value : '',
-    startTime: from.input.value ? midnight(from.input.value, 0) : undefined,
+    startTime: from.input.value ? midnight(from.input.value) : undefined,
     endTime: until.input.value ? midnight(until.input.value, 1) - 1 : undefined,
   });
 

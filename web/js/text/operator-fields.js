@@ -2,7 +2,7 @@
 // Not here: the sentences around them (operator-trail).
 
 import { text, units } from '../core/decimal.js';
-import { moment } from '../core/time.js';
+import { isoMoment } from '../core/time.js';
 import { desk } from './operator-desk.js';
 import { many } from './operator.js';
 
@@ -25,8 +25,11 @@ const unlessZero =
     value === '0' ? zero : format(value, fields);
 /** @param {string} unit @returns {Format} */
 const counted = (unit) => (value) => many(Number(value), unit);
-/** @type {Format} */
-const time = (value) => (/^\d{16}$/.test(value) ? moment(Number(value) / 1000) : value === '0' ? 'none' : value);
+/**
+ * In UTC, as the operator entered it. The audit log's CSV file contains these texts too.
+ * @type {Format}
+ */
+const time = (value) => (/^\d{16}$/.test(value) ? isoMoment(Number(value) / 1000) : value === '0' ? 'none' : value);
 /** @param {Record<string, string>} names @returns {Format} */
 const oneOf = (names) => (value) => (Object.hasOwn(names, value) ? names[value] : value);
 
