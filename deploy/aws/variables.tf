@@ -107,7 +107,7 @@ variable "branding" {
 }
 
 variable "clients" {
-  description = "The address ranges that may reach the load balancer."
+  description = "The IPv4 ranges that may reach the exchange, through the load balancer or the CDN."
   type        = list(string)
   default     = null
 }

@@ -193,6 +193,16 @@ resource "aws_cloudfront_distribution" "page" {
   }
 }
 
+# WAF rejects the range /0. A public exchange keeps the set, because WAF cannot delete one that a rule still uses.
+resource "aws_wafv2_ip_set" "clients" {
+  for_each           = local.page
+  region             = "us-east-1"
+  name               = "${var.name}-clients"
+  scope              = "CLOUDFRONT"
+  ip_address_version = "IPV4"
+  addresses          = setsubtract(var.clients, ["0.0.0.0/0"])
+}
+
 resource "aws_wafv2_web_acl" "page" {
   for_each = local.page
   region   = "us-east-1"
@@ -203,10 +213,40 @@ resource "aws_wafv2_web_acl" "page" {
     allow {}
   }
 
+  # CloudFront forwards the API too, and bypasses the first load balancer's security group. The rule is negated, so that
+  # it also blocks every IPv6 address.
+  dynamic "rule" {
+    for_each = contains(var.clients, "0.0.0.0/0") ? [] : ["clients"]
+    content {
+      name     = rule.value
+      priority = 0
+
+      action {
+        block {}
+      }
+
+      statement {
+        not_statement {
+          statement {
+            ip_set_reference_statement {
+              arn = aws_wafv2_ip_set.clients["page"].arn
+            }
+          }
+        }
+      }
+
+      visibility_config {
+        cloudwatch_metrics_enabled = true
+        metric_name                = rule.value
+        sampled_requests_enabled   = true
+      }
+    }
+  }
+
   # Blocks an IP address that floods the page. The nodes also apply their own limits per address, key and account.
   rule {
     name     = "flood"
-    priority = 0
+    priority = 1
 
     action {
       block {}
@@ -227,7 +267,7 @@ resource "aws_wafv2_web_acl" "page" {
   }
 
   dynamic "rule" {
-    for_each = { for place, name in local.firewall_rules : name => place + 1 }
+    for_each = { for place, name in local.firewall_rules : name => place + 2 }
     content {
       name     = rule.key
       priority = rule.value

@@ -185,10 +185,14 @@ variable "branding" {
 }
 
 variable "clients" {
-  description = "The address ranges that may reach the load balancer."
+  description = "The IPv4 ranges that may reach the exchange, through the load balancer or the CDN."
   type        = list(string)
   default     = ["0.0.0.0/0"]
   nullable    = false
+  validation {
+    condition     = alltrue([for range in var.clients : can(cidrnetmask(range))])
+    error_message = "clients must list IPv4 ranges, such as 192.0.2.0/24. The exchange's domains have no IPv6 address."
+  }
 }
 
 variable "scrapers" {

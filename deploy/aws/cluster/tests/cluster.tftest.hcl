@@ -289,6 +289,59 @@ run "cloudfront_stands_before_the_page_alone" {
     condition     = aws_wafv2_web_acl.page["page"].scope == "CLOUDFRONT" && aws_acm_certificate.page["page"].region == "us-east-1"
     error_message = "CloudFront's firewall and certificate must be in us-east-1."
   }
+  assert {
+    condition     = !contains(aws_wafv2_web_acl.page["page"].rule[*].name, "clients") && length(aws_wafv2_ip_set.clients["page"].addresses) == 0
+    error_message = "A public exchange has a client list, or WAF gets the range /0, which it rejects."
+  }
+}
+
+run "cloudfront_admits_only_the_clients" {
+  command = plan
+  variables {
+    domain  = { zone_id = "Z0123456789ABCDEFGHIJ", name = "castle.example" }
+    cdn     = true
+    clients = ["192.0.2.0/24", "198.51.100.7/32"]
+  }
+  override_resource {
+    target          = aws_wafv2_ip_set.clients
+    override_during = plan
+    values          = { arn = "arn:aws:wafv2:us-east-1:123456789012:global/ipset/clients/1" }
+  }
+
+  assert {
+    condition = [
+      for rule in aws_wafv2_web_acl.page["page"].rule : rule.statement[0].not_statement[0].statement[0].ip_set_reference_statement[0].arn
+      if rule.name == "clients" && rule.priority == 0 && length(flatten(rule.action[*].block)) == 1
+    ] == ["arn:aws:wafv2:us-east-1:123456789012:global/ipset/clients/1"]
+    error_message = "The firewall's first rule does not block every address outside the list."
+  }
+  assert {
+    condition     = aws_wafv2_ip_set.clients["page"].addresses == toset(var.clients)
+    error_message = "The firewall's list differs from the load balancer's."
+  }
+  assert {
+    condition     = aws_wafv2_ip_set.clients["page"].scope == "CLOUDFRONT" && aws_wafv2_ip_set.clients["page"].region == "us-east-1"
+    error_message = "CloudFront's client list must be in us-east-1."
+  }
+}
+
+run "cloudfront_admits_nobody_if_the_list_is_empty" {
+  command = plan
+  variables {
+    domain  = { zone_id = "Z0123456789ABCDEFGHIJ", name = "castle.example" }
+    cdn     = true
+    clients = []
+  }
+  override_resource {
+    target          = aws_wafv2_ip_set.clients
+    override_during = plan
+    values          = { arn = "arn:aws:wafv2:us-east-1:123456789012:global/ipset/clients/1" }
+  }
+
+  assert {
+    condition     = contains(aws_wafv2_web_acl.page["page"].rule[*].name, "clients")
+    error_message = "An empty list makes the page public."
+  }
 }
 
 run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
@@ -372,6 +425,14 @@ run "ids_end_at_200_a_cdn_needs_a_domain_and_one_reader_runs" {
     readers = { min = 0, max = 8 }
   }
   expect_failures = [var.nodes, var.cdn, var.readers]
+}
+
+run "clients_are_ipv4_ranges" {
+  command = plan
+  variables {
+    clients = ["192.0.2.0/24", "2001:db8::/32"]
+  }
+  expect_failures = [var.clients]
 }
 
 run "branding_has_files_and_a_bucket_has_a_plain_name" {
