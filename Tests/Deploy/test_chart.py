@@ -25,6 +25,9 @@ ETHEREUM = {"existingSecret": "eth", "secretKeys": ["rpc-url", "second-rpc-url",
     "asset": "ETH", "network": "ETH", "chain": "Ethereum", "chain-id": 11155111, "start-block": 24_000_000,
     "hot-address": "0x78839F6054d7ed13918bAe0473BA31b1Ca9D7265", "collect-min": "ETH:0.05"}}
 CERTIFICATE = "service.beta.kubernetes.io/aws-load-balancer-ssl-cert"
+CLIENTS = {"spec": {"loadBalancerSourceRanges": ["192.0.2.0/24"]}}
+PRIVATE = {"service": {"type": "LoadBalancer"}, "patches": {"services": {"customers": CLIENTS}}}
+OPEN_FIX = {"tls": {"existingSecret": "tls"}, "fix": {"enabled": True, "service": {"type": "LoadBalancer"}}}
 EVERYTHING = {
     "image": {"repository": "registry.example:5000/castle", "pullSecrets": ["registry"]},
     "genesis": {"clusterId": "own"}, "extraSecrets": ["more"], "trustedProxies": ["192.0.2.0/28"],
@@ -118,6 +121,10 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
     ({"backup": {"existingExchanges": ["0a"]}}, "backup.existingExchanges has '0a'"),
     ({"ingress": {"enabled": True, "host": "a", "controllerNamespace": "b"}, "networkPolicy": {"enabled": False}},
      "requires networkPolicy.enabled"),
+    (PRIVATE | OPEN_FIX, "requires a list in patches.services.fix"),
+    (OPEN_FIX | {"service": {"annotations": {"service.beta.kubernetes.io/load-balancer-source-ranges": "10.0.0.0/8"}}},
+     "requires a list in patches.services.fix"),
+    (PRIVATE | {"ingress": {"enabled": True, "host": "a"}, "trustedProxies": ["10.0.0.0/8"]}, "an Ingress bypasses"),
     ({"patches": {"pods": {"voters": {}}}}, "'voters'"),
     ({"fullnameOverride": "9lives"}, "fullnameOverride"),
     ({"regions": {"local": "a"}}, "regions.voters has 0 entries"),
@@ -222,6 +229,12 @@ def test_an_ingress_reaches_the_nodes_and_only_its_controller_may() -> None:
     assert rule["from"] == [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "traefik"}}}]
     ingress["annotations"] = {"nginx.ingress.kubernetes.io/backend-protocol": "HTTPS"}
     assert environment(render(values)).get("EXNODE_TLS_PORTS", "all") == "all"
+
+
+def test_a_private_exchange_can_offer_fix() -> None:
+    found = render(PRIVATE | OPEN_FIX | {"patches": {"services": {"customers": CLIENTS, "fix": CLIENTS}}})
+    assert one(found, "Service", "castle-fix")["spec"]["loadBalancerSourceRanges"] == ["192.0.2.0/24"]
+    assert one(render(PRIVATE | OPEN_FIX | {"fix": {"enabled": True}}), "Service", "castle-fix")
 
 
 def test_patches_reach_every_pod_and_service() -> None:

@@ -11,6 +11,13 @@
 {{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[a-zA-Z]*$" .)) | int64 -}}
 {{- end -}}
 
+{{/* Not empty if the Service, given as text, has a list of client addresses. */}}
+{{- define "castle.hasClientList" -}}
+{{- $service := fromYaml . -}}
+{{- $annotation := dig "metadata" "annotations" "service.beta.kubernetes.io/load-balancer-source-ranges" "" $service -}}
+{{- if or $service.spec.loadBalancerSourceRanges $annotation }}true{{ end -}}
+{{- end -}}
+
 {{- define "castle.validate" -}}
 {{- $v := .Values -}}
 {{- $name := include "castle.name" . -}}
@@ -47,12 +54,17 @@
 {{- $url := include "castle.publicURL" . -}}
 {{- $restore := include "castle.restore" . | fromYaml -}}
 {{- $isFenced := and $v.ingress.enabled $v.ingress.controllerNamespace -}}
+{{- $isPrivate := include "castle.patched" (list (include "castle.service" .) $v.patches.services.customers) | include "castle.hasClientList" -}}
+{{- $fix := include "castle.patched" (list (include "castle.fixService" .) $v.patches.services.fix) -}}
+{{- $isFixOpen := and $v.fix.enabled (ne (fromYaml $fix).spec.type "ClusterIP") (not (include "castle.hasClientList" $fix)) -}}
 {{- range list
   (list $v.fix.enabled "fix.enabled" $v.tls.existingSecret "tls.existingSecret")
   (list $v.ingress.enabled "ingress.enabled" $v.ingress.host "ingress.host")
   (list $v.ingress.enabled "ingress.enabled" $v.trustedProxies "trustedProxies or ingress.controllerNamespace, or all customers would share the rate limits of the ingress controller's address")
   (list $isFenced "ingress.controllerNamespace" $v.networkPolicy.enabled "networkPolicy.enabled, which keeps other pods from claiming client addresses")
   (list $isFenced "ingress.controllerNamespace" (eq $v.service.type "ClusterIP") "service.type ClusterIP, because only the controller may reach the client port")
+  (list $isPrivate "loadBalancerSourceRanges of the client Service" (not $isFixOpen) "a list in patches.services.fix too, or anyone could reach FIX")
+  (list $isPrivate "loadBalancerSourceRanges of the client Service" (not $v.ingress.enabled) "ingress.enabled false, because an Ingress bypasses the list; or use service.type ClusterIP, and give the list to the ingress controller")
   (list $v.mail.url "mail.url" $v.mail.from "mail.from")
   (list $v.mail.url "mail.url" $url "publicUrl")
   (list $v.mail.from "mail.from" $v.mail.url "mail.url")
