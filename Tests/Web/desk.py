@@ -7,6 +7,7 @@ import os
 import re
 
 from axe_playwright_python.base import AXE_SCRIPT
+from browser import PASSWORD
 from castle import ROOT, Cluster, Customer, until
 from people import Clock
 from playwright.sync_api import Locator, Page, expect
@@ -62,6 +63,16 @@ def review(page: Page, name: str, part: str = "") -> None:
             picture(page, f"site-{name}-{width}-{theme}")
             findings += [f"{width} {theme}: {one}" for one in page.evaluate(FINDINGS)]
     assert not findings, "\n".join([name, *findings])
+
+
+def log_in(page: Page, name: str) -> None:
+    """Fills the login dialog, which is open."""
+    dialog = page.get_by_role("dialog", name="Log in", exact=True)
+    dialog.get_by_label("Username or email").fill(name)
+    dialog.get_by_label("Password", exact=True).fill(PASSWORD)
+    dialog.locator(".button:not(.quiet)").click()
+    expect(dialog).to_have_count(0)
+    expect(page.locator(".header-account")).to_have_text("Log out")
 
 
 def plug_in_authenticator(page: Page) -> None:

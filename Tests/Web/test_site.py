@@ -8,10 +8,10 @@ from collections.abc import Iterator
 import pytest
 from browser import PASSWORD, Browser, customer
 from castle import ROOT, Cluster, Customer, Refused, ended, until
-from desk import Desk, Venue, review
+from desk import Desk, Venue, log_in, review
 from money import open_money
 from people import Clock
-from playwright.sync_api import BrowserContext, Locator, Page, WebSocket, expect
+from playwright.sync_api import BrowserContext, Locator, WebSocket, expect
 
 NETWORK = "Bitcoin <b>(SegWit)</b>"
 LINKS = {"Support": "mailto:help@castle.example", "Terms": "https://castle.example/terms",
@@ -33,16 +33,6 @@ def venue() -> Iterator[Venue]:
         yield made
     while ended:
         shutil.rmtree(ended.pop())
-
-
-def log_in(page: Page, name: str) -> None:
-    """Fills the login dialog, which is open."""
-    dialog = page.get_by_role("dialog", name="Log in", exact=True)
-    dialog.get_by_label("Username or email").fill(name)
-    dialog.get_by_label("Password", exact=True).fill(PASSWORD)
-    dialog.locator(".button:not(.quiet)").click()
-    expect(dialog).to_have_count(0)
-    expect(page.locator(".header-account")).to_have_text("Log out")
 
 
 def row(desk: Desk, order: dict) -> Locator:
