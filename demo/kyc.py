@@ -4,9 +4,8 @@
     GET  /verify?token=...   Castle sends a customer here; set this address as the policy's verificationUrl
     POST /callback           the provider reports its verdict here
 
-The provider in this file is simulated, and lets customers approve themselves. Replace the class Provider before real
-customers use it. CASTLE_ADMIN_URLS, CASTLE_ADMIN_TOKEN_FILE and CASTLE_CA work as for exctl; the token needs the
-identity role. Only the Python standard library is required.
+Set PROVIDER in a copy of this file to connect your provider. CASTLE_ADMIN_URLS, CASTLE_ADMIN_TOKEN_FILE and CASTLE_CA
+work as for exctl; the token needs the identity role. Only the Python standard library is required.
 """
 
 import argparse
@@ -20,7 +19,7 @@ import ssl
 import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 BODY_BYTES_MAX = 65_536
 
@@ -33,14 +32,23 @@ class Failure(Exception):
         self.status = status
 
 
-class Provider:
-    """The part to adapt. A real provider collects the documents, and stores the customer's id with the check."""
+class Provider(Protocol):
+    """The part to write. A provider collects the documents, and stores the customer's id with the check."""
+
+    def start(self, person: int) -> str:
+        """Opens a check, and returns the HTML that leads the customer to it, such as a link to the provider."""
+
+    def verdict(self, headers: dict[str, str], body: bytes) -> tuple[int, str]:
+        """Verifies the provider's signature of a callback, and returns its customer and verdict."""
+
+
+class Simulation:
+    """The provider of --simulate. Customers choose their own verdict."""
 
     def __init__(self) -> None:
         self.checks: dict[str, int] = {}
 
     def start(self, person: int) -> str:
-        """Opens a check, and returns the HTML that leads the customer to it, such as a link to the provider."""
         check = secrets.token_urlsafe()
         self.checks[check] = person
         return (
@@ -49,7 +57,6 @@ class Provider:
             '<button name="verdict" value="fraud">Report fraud</button></form>')
 
     def verdict(self, headers: dict[str, str], body: bytes) -> tuple[int, str]:
-        """Returns the customer and verdict of a callback. A real one must first verify the provider's signature."""
         fields = dict(urllib.parse.parse_qsl(body.decode(errors="replace")))
         if fields.get("check") not in self.checks:
             raise Failure(403, "This check is unknown.")
@@ -109,7 +116,7 @@ def apply(person: int, verdict: str, level: int) -> str:
 
 class Handler(BaseHTTPRequestHandler):
     timeout = 30
-    provider = Provider()
+    provider: Provider
     level: int
 
     def route(self) -> str:
@@ -147,7 +154,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--port", type=int, required=True, help="the port on 127.0.0.1")
     parser.add_argument("--level", type=int, choices=(1, 2, 3), default=2, help="the level of a passed check (2)")
+    parser.add_argument("--simulate", action="store_true", help="for a rehearsal: let customers approve themselves")
     arguments = parser.parse_args()
+    provider = Simulation() if arguments.simulate else PROVIDER
+    if provider is None:
+        parser.error(
+            "no identity provider is connected; set PROVIDER in a copy of this file (see 'Adapt the example service' "
+            "in the manual's operating/identity.md), or pass --simulate for a rehearsal")
     if not os.environ.get("CASTLE_ADMIN_URLS") or not os.access(os.environ.get("CASTLE_ADMIN_TOKEN_FILE", ""), os.R_OK):
         parser.error("set CASTLE_ADMIN_URLS, and set CASTLE_ADMIN_TOKEN_FILE to a readable file")
     for url in admin_urls():

@@ -39,15 +39,15 @@ class Service:
 
 
 @contextlib.contextmanager
-def example_service(service):
-    """Runs demo/kyc.py, and yields its address."""
+def example_service(service, program=(ROOT / "demo/kyc.py", "--simulate")):
+    """Runs demo/kyc.py or a copy, and yields its address."""
     port = free_ports(1)[0]
 
     def is_listening():
         with contextlib.suppress(requests.ConnectionError):
             return requests.get(f"http://127.0.0.1:{port}/", timeout=30).status_code == 404
 
-    command = [sys.executable, ROOT / "demo/kyc.py", "--port", str(port)]
+    command = [sys.executable, *program, "--port", str(port)]
     with subprocess.Popen(command, env=service.environment()) as process:
         try:
             until(30, "the identity service does not start", is_listening)
@@ -103,13 +103,13 @@ def test_an_unverified_customer_can_only_cancel_and_a_deposit_waits_across_a_fai
     assert ada.send("GET", "deposits")["deposits"][0].items() >= {"state": "held", "levelNeeded": 2}.items()
     assert "NEEDS LEVEL 2" in exctl(cluster, "deposit", "list")[1]
     untagged = {**sent, "txId": "u", "account": ada.account}
-    assert rejection(cluster.admin, "POST", "/admin/v1/deposits/assign", untagged).code == "level"
+    assert cluster.admin("POST", "/admin/v1/deposits/assign", untagged)["state"] == "pending"
 
     check, leader = start_check(ada), cluster.leader()
     cluster.kill(leader)
     until(60, "the callback keeps failing", lambda: call_back(cluster, check) == 200)
     cluster.serve(leader)
-    assert ada.send("GET", "deposits")["deposits"][0]["state"] == "credited"
+    assert [one["state"] for one in ada.send("GET", "deposits")["deposits"]] == ["credited"] * 3
     assert key.order("BTCUSDT", "SELL", price="70000", quantity="3")["status"] == "NEW"
     cluster.check_hashes()
 

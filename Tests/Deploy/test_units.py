@@ -164,11 +164,15 @@ def set_up(machine: Machine, user: str, example: str, name: str, role: str) -> N
     assert "Permission denied" in machine.attempt(f"runuser -u {user} -- cat /etc/castle/cluster.secret").stderr
 
 
-def test_the_identity_unit_runs_only_the_operators_copy(nodes: Nodes) -> None:
+def test_the_identity_unit_runs_only_an_adapted_copy(nodes: Nodes) -> None:
     set_up(nodes[1], "castle-identity", "identity", "identity", "identity")
     nodes[1].shell("systemctl enable --now castle-identity")
     nodes[1].wait("systemctl is-failed castle-identity")
     nodes[1].shell("cp /usr/lib/castle/kyc.py /etc/castle-identity; systemctl start castle-identity")
+    nodes[1].wait("systemctl is-failed castle-identity && journalctl -u castle-identity | grep 'set PROVIDER'")
+    nodes[1].shell("""
+        sed -i 's/^PROVIDER.*/PROVIDER = Simulation()/' /etc/castle-identity/kyc.py
+        systemctl start castle-identity""")
     # Only a node that has accepted the service's token calls a link invalid.
     nodes[1].wait("curl -s http://127.0.0.1:8088/verify?token=none | grep 'This link is invalid'")
 
