@@ -2,9 +2,9 @@
 // Not here: anything else.
 
 import { el, mood } from './core/dom.js';
-import { findMarket, needTickers, show, start } from './market/feed.js';
+import { needTickers, show, start } from './market/feed.js';
 import { store } from './market/state.js';
-import { followVenue } from './market/venue.js';
+import { findMarket, followVenue } from './market/venue.js';
 import { reloader } from './net/cluster.js';
 import { Refused, onAnswer } from './net/request.js';
 import { t } from './text/text.js';
@@ -80,16 +80,17 @@ const wanted = () => ALL.find((name) => name === address()[0].toLowerCase()) ?? 
 /** The address of the page behind a dialog that a link opens. */
 let behind = '';
 const isMarketURL = () => /^#trade(\/|$)/i.test(location.hash);
-/** Returns the name of the market in the address. The plain address keeps its market in the history entry. */
-const sought = () => (isMarketURL() && address().slice(1).join('/')) || (history.state ?? '');
+/** Returns the name of the market in the address. */
+const sought = () => (isMarketURL() ? address().slice(1).join('/') : '');
+/** The plain address keeps its market in the history entry. */
+const showSought = () => show(sought(), history.state ?? '');
 
 /** Shows the market that the address names, and corrects the address. */
 function followAddress() {
   if (wanted() !== 'trade' || !state.market) return;
   const name = sought();
-  const found = findMarket(name);
-  if (found) show(found.symbol);
-  else if (name) note('bad', t('market.unknown', { name: name.slice(0, 40) }), '', 20_000);
+  showSought();
+  if (name && !findMarket(name)) note('bad', t('market.unknown', { name: name.slice(0, 40) }), '', 20_000);
   const { symbol } = state.market;
   history.replaceState(symbol, '', isMarketURL() ? marketURL(symbol) : undefined);
 }
@@ -197,7 +198,7 @@ addEventListener('keydown', (event) => {
 
 async function begin() {
   await reloader(() =>
-    start(sought).catch((error) => {
+    start(showSought).catch((error) => {
       state.link = 'lost';
       store.mark('link');
       throw error;

@@ -18,13 +18,14 @@ const TOLERANCE = ONE / 500n;
  */
 
 /**
- * Returns the markets on which an asset can be converted, by the other asset.
+ * Returns the markets on which an asset can be converted, by the other asset. Of two for one pair, an open one counts.
  * @param {Iterable<Market>} markets @param {string} asset
  */
 export const routesFrom = (markets, asset) =>
   new Map(
     [...markets]
       .filter(({ isListed, base, quote }) => isListed && (base === asset || quote === asset))
+      .sort((a, b) => +a.isOpen - +b.isOpen)
       .map((market) => [market.base === asset ? market.quote : market.base, market]),
   );
 

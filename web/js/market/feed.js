@@ -13,9 +13,9 @@ import { keepSocket } from '../net/socket.js';
 import { Mark } from './book.js';
 import { candleOf, carry, put, toldCandle } from './candles.js';
 import { dealOf } from './orders.js';
-import { marketOf } from './rules.js';
+import { marketOf, mostOpen } from './rules.js';
 import { choose, store } from './state.js';
-import { fetchTickers, followMarkets, takeIndication, takeTickers, viewers } from './venue.js';
+import { fetchTickers, findMarket, followMarkets, takeIndication, takeTickers, viewers } from './venue.js';
 
 const { state, mark, markStreamed } = store;
 
@@ -55,9 +55,9 @@ function streams() {
 
 /**
  * Fetches all markets and begins to follow one.
- * @param {() => string} sought returns its name; the default is the market that was chosen last
+ * @param {() => void} showFirst is called once the markets are known
  */
-export async function start(sought) {
+export async function start(showFirst) {
   const [about, info] = await Promise.all([
     read('/castle/v1/web'),
     read('/api/v3/exchangeInfo?showPermissionSets=false'),
@@ -66,29 +66,21 @@ export async function start(sought) {
   Object.assign(state.about, about.body);
   state.markets = new Map(info.body.symbols.map((/** @type {any} */ one) => [one.symbol, marketOf(one)]));
   mark('markets');
-  const wanted = findMarket(sought()) ?? findMarket(state.choices.symbol) ?? state.markets.values().next().value;
-  if (wanted) show(wanted.symbol);
+  showFirst();
   void fetchTickers();
   followMarkets();
   setInterval(setClock, 600_000);
 }
 
 /**
- * Reduces a market's name to its letters and digits, so that "btc/usdt" matches BTCUSDT.
- * @param {string} name
+ * Follows the named market. Without one, it returns to the last market unless that is delisted.
+ * @param {string} name @param {string} [last] takes precedence over the market that the browser remembers
  */
-export const bare = (name) => name.normalize('NFKC').toUpperCase().replace(/[^\p{L}\p{N}]/gu, '');
-
-/** @param {string} name */
-export const findMarket = (name) =>
-  state.markets.get(name) ?? [...state.markets.values()].find((one) => bare(one.symbol) === bare(name));
-
-/**
- * Follows another market.
- * @param {string} symbol
- */
-export function show(symbol) {
-  const market = state.markets.get(symbol);
+export function show(name, last = '') {
+  const market =
+    findMarket(name) ??
+    [last, state.choices.symbol].map(findMarket).find((one) => one?.isListed) ??
+    mostOpen(state.markets.values())[0];
   if (!market || market === state.market) return;
   state.market = market;
   state.book.clear();
@@ -99,7 +91,7 @@ export function show(symbol) {
   state.candlesLoad += 1;
   held = [];
   state.interval = state.choices.interval || '15m';
-  choose({ symbol });
+  choose({ symbol: market.symbol });
   mark('market', 'book', 'tape', 'candles', 'orders');
   if (!socket) return connect();
   void fetchTickers();

@@ -33,6 +33,8 @@ export function followQuotes() {
  * @param {string} symbol
  */
 export function valuePrice(symbol) {
+  // The quotes may date from before a delisting.
+  if (!state.markets.get(symbol)?.isListed) return undefined;
   const { bid = 0n, ask = 0n } = state.quotes.get(symbol) ?? {};
   return state.tickers.get(symbol)?.last || (ask && ask * 10n <= bid * 11n ? (bid + ask) / 2n : undefined);
 }

@@ -84,6 +84,19 @@ export function marketOf(one) {
   };
 }
 
+/**
+ * Returns the markets from which defaults are taken: those that trade, or else the nearest to trading. exchangeInfo
+ * also has markets that are delisted or have never opened.
+ * @param {Iterable<Market>} markets
+ */
+export function mostOpen(markets) {
+  /** @param {Market} one */
+  const rank = (one) => +(one.status === 'TRADING') + +one.isOpen + +one.isListed;
+  const all = [...markets];
+  const best = Math.max(...all.map(rank));
+  return all.filter((one) => rank(one) === best);
+}
+
 /** @param {any[]} rates in the format of `asset/tradeFee` @returns {import('./state.js').Fees} */
 export const feesOf = (rates) =>
   new Map(rates.map((one) => [one.symbol, { maker: units(one.makerCommission), taker: units(one.takerCommission) }]));

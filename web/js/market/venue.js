@@ -34,6 +34,16 @@ export async function fetchRates() {
   return body;
 }
 
+/**
+ * Reduces a market's name to its letters and digits, so that "btc/usdt" matches BTCUSDT.
+ * @param {string} name
+ */
+export const bare = (name) => name.normalize('NFKC').toUpperCase().replace(/[^\p{L}\p{N}]/gu, '');
+
+/** @param {string} name */
+export const findMarket = (name) =>
+  state.markets.get(name) ?? [...state.markets.values()].find((one) => bare(one.symbol) === bare(name));
+
 /** Keeps the status and rules of the markets current, and the mark of the shown one. */
 export function followMarkets() {
   setInterval(() => void refreshMarkets(), PAUSE);

@@ -11,7 +11,9 @@ import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
 import { action, actions, button, field, filters, number } from './parts.js';
 import { auctionAction, delistAction, haltAction, pair, statusCell } from './schedule.js';
+import { usualQuote } from './state.js';
 import { percent } from './values.js';
+import * as watch from './watch.js';
 
 const w = desk.markets;
 /** The number of rows in the overview. A longer list gets a search field. */
@@ -94,13 +96,14 @@ const listing = ({ 'auction.seconds': seconds, 'auction.at': at, ...rest }) => (
 });
 
 async function addMarket() {
-  const options = await assetOptions();
+  const [options] = await Promise.all([assetOptions(), watch.markets()]);
+  const quote = usualQuote();
   confirm({
     title: w.add,
     text: w.addText,
     fields: [
-      { name: 'base', label: w.base, options, value: Object.keys(options).at(-1) },
-      { name: 'quote', label: w.quote, options, value: options.USDT },
+      { name: 'base', label: w.base, options, value: Object.keys(options).filter((one) => one !== quote).at(-1) },
+      { name: 'quote', label: w.quote, options, value: quote },
       { name: 'tickSize', label: w.filters.tickSize, kind: 'amount', unitFrom: 'quote', hint: w.tickHint },
       { name: 'stepSize', label: w.filters.stepSize, kind: 'amount', unitFrom: 'base', hint: w.stepHint },
       { name: 'makerFee', label: w.maker, kind: 'percent', value: '0.001' },

@@ -6,7 +6,7 @@ import { el, rows, say } from '../core/dom.js';
 import { castle } from '../core/shape.js';
 import { recent } from '../core/time.js';
 import { words } from '../text/operator.js';
-import { store } from './state.js';
+import { offeredMarkets, store } from './state.js';
 
 /** @typedef {import('../core/dom.js').Child} Child */
 
@@ -150,9 +150,11 @@ export function marketChoice(onchange, all) {
   const made = choice(words.orders.market, {});
   made.select.addEventListener('change', onchange);
   const fill = () => {
-    const markets = [...store.state.markets].sort((a, b) => +(a.status === 'BREAK') - +(b.status === 'BREAK'));
-    const names = [...(all ? [''] : []), ...markets.map((market) => market.name)];
+    const names = [...(all ? [''] : []), ...offeredMarkets().map((market) => market.name)];
+    const chosen = made.select.value;
     rows(made.select, names, String, (value) => el('option', { value }, value ? marketName(value) : all));
+    // A halt changes the order, and moving an option can change the selection.
+    made.select.value = chosen || names[0];
   };
   return { ...made, fill };
 }

@@ -15,7 +15,7 @@ import { createStore } from '../core/store.js';
  * @typedef {{ number: number, person: number, command: string, agreed: number[], ends: number, named: string,
  *   fields: { name: string, value: string }[], previous?: Record<string, string> }} Proposal
  * @typedef {{ text: string, begins: number, ends: number, stops: boolean }} Notice
- * @typedef {{ name: string, base: string, quote: string, status: string }} Market
+ * @typedef {{ name: string, base: string, quote: string, status: string, auction: any }} Market
  * @typedef {{ person: number, name: string, state: string, roles: string[], account: string | null,
  *   factor: boolean, passkeys?: number, factorEnds: number }} Person
  * @typedef {{ acknowledged?: number, lost?: number, longestGap?: number,
@@ -58,3 +58,26 @@ export const store = createStore({
   /** The names of the lists that have been read at least once. */
   loaded: new Set(['nodes']),
 });
+
+/**
+ * A market that awaits its auction can have the status of a delisted one.
+ * @param {Market} market
+ */
+export const isListed = ({ status, auction }) => status !== 'BREAK' || !!auction;
+
+/**
+ * Rates how near a market is to trading, as `mostOpen` does on the site.
+ * @param {Market} market
+ */
+const openness = (market) => ['AUCTION', 'TRADING'].indexOf(market.status) + +isListed(market);
+
+/** Returns the markets in the order in which they are offered: those that trade first, and delisted ones last. */
+export const offeredMarkets = () => [...store.state.markets].sort((a, b) => openness(b) - openness(a));
+
+/** @returns {string | undefined} the asset that most open markets are quoted in */
+export function usualQuote() {
+  const markets = offeredMarkets();
+  const quotes = markets.filter((one) => openness(one) === openness(markets[0])).map((one) => one.quote);
+  const count = (/** @type {string} */ asset) => quotes.filter((one) => one === asset).length;
+  return [...new Set(quotes)].sort((a, b) => count(b) - count(a))[0];
+}

@@ -10,7 +10,7 @@ import { confirm, prepare } from './forms.js';
 import { card, list } from './list.js';
 import { assetOptions } from './markets.js';
 import { action, actions, facts, number } from './parts.js';
-import { store } from './state.js';
+import { isListed, store, usualQuote } from './state.js';
 import { percent, word } from './values.js';
 import * as watch from './watch.js';
 
@@ -69,7 +69,7 @@ function request(values) {
 function effect(values, current) {
   try {
     const { body, names, isOnly } = request(values);
-    const { markets } = store.state;
+    const markets = store.state.markets.filter(isListed);
     const covered = markets.filter(({ name }) => names.includes(name) === isOnly);
     /** @param {'maker' | 'taker'} role */
     const lowest = (role) => body.tiers.map((tier) => units(tier[role])).reduce((a, b) => (a < b ? a : b), units('1'));
@@ -84,13 +84,6 @@ function effect(values, current) {
     if (!(error instanceof Refused)) throw error;
     return error.message;
   }
-}
-
-/** Returns the asset that most markets are quoted in. */
-function usualQuote() {
-  const quotes = store.state.markets.map((one) => one.quote);
-  const count = (/** @type {string} */ asset) => quotes.filter((one) => one === asset).length;
-  return [...new Set(quotes)].sort((a, b) => count(b) - count(a))[0];
 }
 
 async function edit() {

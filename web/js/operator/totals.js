@@ -7,7 +7,8 @@ import { desk } from '../text/operator-desk.js';
 import { read } from './api.js';
 import { card } from './list.js';
 import { choice, filters } from './parts.js';
-import { store } from './state.js';
+import { isListed, store, usualQuote } from './state.js';
+import * as watch from './watch.js';
 
 const w = desk.finance;
 /** Milliseconds for which a report is reused, because it reads the candles of every market. */
@@ -106,12 +107,13 @@ export function totals() {
   let kept;
 
   async function load() {
-    const query = { asset: currency.select.value, days: period.select.value };
+    if (!store.state.markets.length) await watch.markets();
+    const query = { asset: currency.select.value || usualQuote(), days: period.select.value };
     if (kept?.query !== JSON.stringify(query) || Date.now() - kept.at > LIFE) {
       kept = { query: JSON.stringify(query), at: Date.now(), report: await read('reports/finance', query) };
     }
-    const assets = new Set([kept.report.asset, ...store.state.markets.map((one) => one.quote)]);
-    if (!currency.select.value || assets.size > currency.select.length) {
+    const assets = new Set([kept.report.asset, ...store.state.markets.filter(isListed).map((one) => one.quote)]);
+    if (!currency.select.value || assets.size !== currency.select.length) {
       rows(currency.select, [...assets], String, (value) => el('option', { value }, value));
     }
     return kept.report;

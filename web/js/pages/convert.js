@@ -9,7 +9,7 @@ import { Book, Mark } from '../market/book.js';
 import { quoteOf, routesFrom } from '../market/convert.js';
 import { dealOf, orderOf } from '../market/orders.js';
 import { followQuotes } from '../market/quotes.js';
-import { feesOf } from '../market/rules.js';
+import { feesOf, mostOpen } from '../market/rules.js';
 import { feesOn, isLive, store } from '../market/state.js';
 import { quote as usualQuote } from '../market/worth.js';
 import { now, read } from '../net/cluster.js';
@@ -107,17 +107,23 @@ async function execute(quote, market, rate, warning) {
 }
 
 /**
- * Returns the open market with the most quoted sides, if any has a quote. The usual quote asset breaks a tie.
- * @param {Market[]} markets
+ * Rates the quotes of a market. It is 0 if nothing can be converted there now.
+ * @param {Market} market
+ */
+function liquidity({ symbol, status }) {
+  const { bid, ask } = state.quotes.get(symbol) ?? {};
+  return status === 'TRADING' ? (ask ? 4 : 0) + (bid ? 2 : 0) : 0;
+}
+
+/**
+ * Returns the open market with the most quoted sides. The usual quote asset breaks a tie.
+ * @param {Iterable<Market>} markets @returns {Market | undefined}
  */
 function mostQuoted(markets) {
   const usual = usualQuote();
   /** @param {Market} market */
-  function rank({ symbol, status, quote }) {
-    const { bid, ask } = state.quotes.get(symbol) ?? {};
-    return status === 'TRADING' && (bid || ask) ? (ask ? 4 : 0) + (bid ? 2 : 0) + Number(quote === usual) : 0;
-  }
-  return markets.filter(rank).sort((a, b) => rank(b) - rank(a) || a.base.localeCompare(b.base))[0];
+  const rank = (market) => liquidity(market) + Number(market.quote === usual);
+  return mostOpen(markets).sort((a, b) => rank(b) - rank(a) || a.base.localeCompare(b.base))[0];
 }
 
 export function convert() {
@@ -176,11 +182,11 @@ export function convert() {
     const listed = [...state.markets.values()].filter((one) => one.isListed);
     /** @param {Iterable<string>} assets @returns {[string, string][]} */
     const options = (assets) => [...new Set(assets)].sort().map((one) => [one, one]);
-    const paid = isSettled ? from.select.value : (mostQuoted(listed)?.quote ?? usualQuote());
+    const paid = isSettled ? from.select.value : mostQuoted(listed)?.quote;
     setOptions(from.select, options(listed.flatMap((one) => [one.base, one.quote])), paid);
-    const best = isSettled && chosen() ? undefined : mostQuoted([...routes().values()]);
+    const best = isSettled && chosen() ? undefined : mostQuoted(routes().values());
     setOptions(to.select, options(routes().keys()), best && (best.base === paid ? best.quote : best.base));
-    if (best) isSettled = true;
+    if (best && liquidity(best)) isSettled = true;
     amount.setUnit(from.select.value);
     all.hidden = !state.hasBalances;
     say(all, t('withdraw.max', { amount: text(free()) }));

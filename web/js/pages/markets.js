@@ -3,9 +3,9 @@
 
 import { brief, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
-import { bare } from '../market/feed.js';
 import { followQuotes } from '../market/quotes.js';
 import { store } from '../market/state.js';
+import { bare } from '../market/venue.js';
 import { quote } from '../market/worth.js';
 import { priceIn } from '../market/holdings.js';
 import { t } from '../text/more.js';

@@ -2,7 +2,7 @@
 // Not here: the rates of one market (views/facts).
 
 import { text, units } from '../core/decimal.js';
-import { el } from '../core/dom.js';
+import { el, say } from '../core/dom.js';
 import { query } from '../market/account.js';
 import { store } from '../market/state.js';
 import { read } from '../net/cluster.js';
@@ -70,6 +70,17 @@ export function feeTiers() {
   /** Counts requests, so that a late response is ignored. */
   let round = 0;
   let owner = state.session;
+  const note = el('p', { class: 'soft' });
+  /** @type {{ symbols: string[], ownRates?: string[] }} */
+  let scope = { symbols: [] };
+
+  function paintNote() {
+    const [covered, own] = [scope.symbols, scope.ownRates ?? []].map((symbols) =>
+      symbols.filter((symbol) => state.markets.get(symbol)?.isListed !== false).join(', '),
+    );
+    const applies = covered ? t('tiers.applies', { markets: covered }) : t('tiers.unused');
+    say(note, [t('tiers.rule'), applies, own && t('tiers.own', { markets: own })].join(' '));
+  }
 
   async function show() {
     const own = (round += 1);
@@ -78,18 +89,16 @@ export function feeTiers() {
       if (own !== round) return;
       element.hidden = !found.asset;
       if (!found.asset) return;
-      const note = [
-        t('tiers.rule'),
-        found.symbols.length ? t('tiers.applies', { markets: found.symbols.join(', ') }) : t('tiers.unused'),
-        found.ownRates?.length ? t('tiers.own', { markets: found.ownRates.join(', ') }) : '',
-      ].join(' ');
+      scope = found;
+      paintNote();
       const standing = 'volume' in found ? [summary(found)] : [];
-      body.replaceChildren(...standing, table(found), el('p', { class: 'soft' }, note));
+      body.replaceChildren(...standing, table(found), note);
     } catch {
       if (own === round) body.replaceChildren(el('p', { class: 'soft' }, t('tiers.unreachable')));
     }
   }
 
+  store.on(['markets'], paintNote);
   store.on(['account'], () => {
     if (owner === state.session) return;
     owner = state.session;

@@ -2,9 +2,9 @@
 // Not here: the list's frame, search field and keys (views/market).
 
 import { el, mood, rows, say } from '../core/dom.js';
-import { bare } from '../market/feed.js';
 import { followQuotes } from '../market/quotes.js';
 import { choose, store } from '../market/state.js';
+import { bare } from '../market/venue.js';
 import { t } from '../text/more.js';
 import { marketURL } from './lists.js';
 import { statusName } from './status.js';
