@@ -1,9 +1,8 @@
-# debian.sh: a new Debian 12 in the folder $root, in which nothing else is. Sourced after common.sh, by root, with
+# debian.sh: a new Debian in the folder $root, in which nothing else is. Sourced after common.sh, by root, with
 # debootstrap and iproute2 at hand. Whoever calls new_system removes $root at the end.
 
 # The folder that it names is in this system only.
 unset TMPDIR
-base=$PWD/.build/debian
 root=$PWD/.build/debian-$$
 
 # Runs a command with $root as its system; "alone": without any network but loopback.
@@ -22,13 +21,14 @@ inside() {
 
 system() { inside chroot "$root" "$@"; }
 
-# Makes $root anew, as a copy of the smallest system, which is fetched once.
+# Makes $root anew, as a copy of the smallest system, which is fetched once. $1: its codename (bookworm).
 new_system() {
-  local mirror
+  local mirror suite=${1:-bookworm}
+  local base=$PWD/.build/debian-$suite
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Codename: bookworm' | head -n 1)
   if [[ ! -f $base/done ]]; then
     rm -rf "$base"
-    debootstrap --variant=minbase bookworm "$base" "${mirror:-http://deb.debian.org/debian}" >/dev/null ||
+    debootstrap --variant=minbase "$suite" "$base" "${mirror:-http://deb.debian.org/debian}" >/dev/null ||
       die "debootstrap failed"
     echo force-unsafe-io >"$base/etc/dpkg/dpkg.cfg.d/fast"
     touch "$base/done"

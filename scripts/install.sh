@@ -5,6 +5,7 @@
 #
 # What is there afterwards needs no Swift, and may be moved as a whole: programs look for their libraries beside them.
 # CASTLE_ALONE=yes adds all other libraries but the C library, so that no package is needed, either.
+# Otherwise, CASTLE_BUNDLE is a regular expression for the paths of further libraries to add.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -30,7 +31,7 @@ libraries() {
     if [[ -n ${CASTLE_ALONE:-} ]]; then
       grep -vE '/(libc|libm|libpthread|libdl|librt)\.so\.[0-9]+$'
     else
-      grep "^$swift/"
+      grep -E "^$swift/${CASTLE_BUNDLE:+|$CASTLE_BUNDLE}"
     fi
 }
 

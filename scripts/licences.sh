@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# licences.sh FOLDER: prints the archive's file LICENCES, for the libraries of this system that were copied to FOLDER.
+# licences.sh FOLDER [deb]: prints the archive's file LICENCES, for the libraries of this system that were copied to
+# FOLDER. With deb, it prints the package's copyright file, which omits the texts that every Debian system has.
 set -euo pipefail
 folder=$(realpath "$1")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -19,8 +20,8 @@ heading "System libraries"
 cat <<END
 The other libraries in lib/castle come from the packages below. Only their symbol tables and their library search
 path have been changed. The programs load them dynamically, so you can replace them with your own builds.
-The texts that the notices cite as /usr/share/common-licenses are at the end of this file.
 END
+[[ ${2:-} == deb ]] || echo "The texts that the notices cite as /usr/share/common-licenses are at the end of this file."
 for package in $(packages); do
   read -r source version < <(dpkg-query -W -f '${source:Package} ${source:Version}\n' "$package")
   heading "${package%:*}"
@@ -30,6 +31,7 @@ for package in $(packages); do
   echo
   cat "/usr/share/doc/${package%:*}/copyright"
 done
+[[ ${2:-} != deb ]] || exit 0
 # All texts, because the notices cite them in many spellings, and some licences include others.
 find /usr/share/common-licenses -type f | LC_ALL=C sort | while read -r licence; do
   heading "$licence"

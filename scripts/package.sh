@@ -21,6 +21,8 @@ write_documents() {
   install -d "$folder/examples"
   install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody,custody-ethereum,export,identity}.conf
   install -D -m 644 deploy/deb/lintian-overrides "$1/usr/share/lintian/overrides/castle"
+  # Minimal images drop every other file in this directory.
+  scripts/licences.sh "$1/usr/lib/castle" deb >"$folder/copyright"
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
@@ -37,9 +39,10 @@ write_control() {
   mkdir -p "$scratch/debian"
   touch "$scratch/debian/control"
   depends=$(cd "$scratch" && dpkg-shlibdeps -O -l"$1/usr/lib/castle" --ignore-missing-info \
-    "$1"/usr/bin/* "$1"/usr/lib/castle/*.so 2>/dev/null)
-  [[ $depends == *librocksdb* && $depends == *libcurl* ]] ||
-    die "dpkg-shlibdeps did not report both librocksdb and libcurl: '$depends'"
+    "$1"/usr/bin/* "$1"/usr/lib/castle/*.so* 2>/dev/null)
+  # Only the bundled RocksDB needs libsnappy.
+  [[ $depends == *libsnappy* && $depends == *libcurl* ]] ||
+    die "dpkg-shlibdeps did not report both libsnappy and libcurl: '$depends'"
   cat <<END
 Package: castle
 Version: $version
@@ -47,7 +50,7 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$1" | cut -f1)
 Depends: ${depends#shlibs:Depends=}, adduser, openssl
-Recommends: ca-certificates, curl, openssl, python3
+Recommends: ca-certificates, curl, python3
 Suggests: g++, jq, librdkafka1, litecoind, python3-dev, python3-venv
 Section: net
 Priority: optional
@@ -65,7 +68,8 @@ END
 
 make_deb() {
   local root=$tree/deb
-  DESTDIR=$root PREFIX=/usr scripts/install.sh
+  # Debian 13 has incompatible versions of these two. The system supplies the others, and their security updates.
+  CASTLE_BUNDLE='/lib(rocksdb|secp256k1)\.so' DESTDIR=$root PREFIX=/usr scripts/install.sh
   mkdir -p "$root/DEBIAN" "$root/lib"
   mv "$root/usr/lib/systemd" "$root/lib/systemd"
   version=$("$root/usr/bin/exctl" --version)

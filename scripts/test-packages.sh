@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # test-packages.sh [PART ...]: tries everything that others install, each in a new Debian 12 outside the sources (make
-# test-packages): package, archive, image, venue, library. Needs root, for debootstrap.
+# test-packages): package, archive, image, venue, library. The first two also run in Debian 13. Needs root, for
+# debootstrap.
 #
 # The first three start the demonstration and run the commands of the README that kill the leader. They do so in a
 # network of their own, so their ports are free. venue follows the manual from the tutorial to the market maker.
@@ -16,9 +17,16 @@ parts=("$@")
 ((${#parts[@]} > 0)) || parts=(package archive image venue library)
 
 try_package() {
+  local source
   cp dist/castle_*.deb "$root/check/castle.deb"
   add /check/castle.deb
   system sh -c '! command -v swift && exctl --version && getent passwd castle && test -d /var/lib/castle' >/dev/null
+  # The demonstration does not run excustody, which alone needs libsecp256k1.
+  system excustody mnemonic generate /check/mnemonic >/dev/null
+  for source in rocksdb libsecp256k1; do
+    grep -q "apt-get source $source=" "$root/usr/share/doc/castle/copyright" ||
+      die "the package lacks the licence of $source"
+  done
   install -d -m 777 "$root/try"
   inside alone chroot --userspec=nobody:nogroup "$root" \
     env -C /try HOME=/try /check/trade.sh /check/README.md exctl demo
@@ -77,9 +85,13 @@ need_packages debootstrap iproute2 python3
 trap 'rm -rf "$root"' EXIT
 for part in "${parts[@]}"; do
   [[ $(type -t "try_$part") == function ]] || die "unknown part '$part'; expected package, archive, image, venue or library"
-  start=$SECONDS
-  new_system
-  install -D -t "$root/check" Tests/Packages/trade.sh README.md
-  "try_$part"
-  printf '%-10s ok  %4d s\n' "$part" $((SECONDS - start))
+  suites=(bookworm)
+  [[ $part != package && $part != archive ]] || suites+=(trixie)
+  for suite in "${suites[@]}"; do
+    start=$SECONDS
+    new_system "$suite"
+    install -D -t "$root/check" Tests/Packages/trade.sh README.md
+    "try_$part"
+    printf '%-10s %-10s ok  %4d s\n' "$part" "$suite" $((SECONDS - start))
+  done
 done
