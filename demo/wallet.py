@@ -151,16 +151,25 @@ class Wallet:
 
     def turn(self) -> None:
         """Everything that there is to do now."""
+        terms = self.desk.ask("networks")["networks"]
+        real = {one["network"] for one in terms if not self.is_simulated(one)}
         for payment in self.desk.ask("custody/withdrawals")["withdrawals"]:
+            if payment["network"] in real:
+                continue
             try:
                 self.pay(payment)
             except Refused as refusal:  # another connector was first, or people have decided otherwise
                 print(f"skipped withdrawal {payment['id']}: {refusal}", flush=True)
         for transaction in self.chain.transactions():
             if "address" in transaction and "label" not in transaction and not transaction.get("told"):
-                self.tell(transaction)
-        self.fill_stock()
-        self.tell_holdings()
+                if transaction["network"] not in real:
+                    self.tell(transaction)
+        self.fill_stock([one for one in terms if one["network"] not in real])
+        self.tell_holdings({one["asset"] for one in terms if one["network"] in real})
+
+    def is_simulated(self, terms: dict[str, Any]) -> bool:
+        """Returns whether the network accepts only this wallet's addresses. On any other, real funds are at stake."""
+        return bool(terms["addressFormat"] == f"segwit:{terms['network'].lower()}-demo")
 
     def pay(self, payment: dict[str, Any]) -> None:
         """Claims, journals, reports, broadcasts and confirms a payment, in that order (connector-api.md)."""
@@ -205,24 +214,21 @@ class Wallet:
         if state != "pending":
             self.chain.mark(transaction, gone=is_gone, told=True)
 
-    def fill_stock(self) -> None:
+    def fill_stock(self, terms: list[dict[str, Any]]) -> None:
         """Makes addresses that customers can deposit to. Nobody takes them for real ones."""
         stock = {one["network"]: one["unused"] for one in self.desk.ask("custody/addresses")["stock"]}
-        terms = self.desk.ask("networks")["networks"]
         names = {one["network"] for one in terms if one["deposits"] and not one["sharedAddress"]}
-        # Ethereum addresses come from excustody.
-        names -= {one["network"] for one in terms if one.get("addressFormat") == "eip55"}
         for name in sorted(names):
             missing = self.STOCK - stock.get(name, 0)
             if missing > self.STOCK / 2:
                 addresses = [new_address(name) for _ in range(missing)]
                 self.desk.ask("custody/addresses", {"network": name, "addresses": addresses})
 
-    def tell_holdings(self) -> None:
+    def tell_holdings(self, real_assets: set[str]) -> None:
         """What came in less what went out, by asset. A deposit that still awaits confirmations does not count."""
         held: dict[str, Decimal] = {}
         for one in self.chain.transactions():
-            if not one.get("gone") and one["txId"] not in self.confirming:
+            if not one.get("gone") and one["txId"] not in self.confirming and one["asset"] not in real_assets:
                 amount = Decimal(one["amount"])
                 held[one["asset"]] = held.get(one["asset"], Decimal(0)) + (-amount if "label" in one else amount)
         is_due = time.monotonic() - self.refreshed > self.REFRESH

@@ -69,7 +69,7 @@ class Venue:
 
     def address(self, owner):
         """Where the customer's deposits go."""
-        self.wallet.fill_stock()
+        self.wallet.fill_stock(self.wallet.desk.ask("networks")["networks"])
         return owner.send("GET", "deposits/address?asset=BTC&network=BTC")["address"]
 
 
@@ -392,3 +392,19 @@ def test_the_token_of_a_service_counts_at_its_addresses(venue):
     token = venue.post("services", name="far", role="custody", addresses=["192.0.2.0/24"])["token"]
     with pytest.raises(wallets.Refused, match="IP allowlist"):
         wallets.Desk(venue.wallet.desk.urls, token).ask("custody/withdrawals")
+
+
+def test_the_simulated_wallet_leaves_a_real_network_alone():
+    with Cluster(nodes=1) as cluster:
+        def post(path, **body):
+            return cluster.admin("POST", f"/admin/v1/{path}", body)
+
+        open_money(cluster)
+        cluster.customer("ada", BTC=1)
+        post("withdrawals/request", account="ada", asset="BTC", network="BTC", amount="1", address=COLD, id="real")
+        post("withdrawals/approve", id="real")
+        made = wallets.connector(cluster, post("services", name="hot", role="custody")["token"])
+        made.chain.add(asset="BTC", amount="5")
+        wallets.wallet.Wallet(made.desk, made.chain).turn()
+        assert made.desk.ask("withdrawals")["withdrawals"][0]["state"] == "approved"
+        assert not any(one["unused"] for one in made.desk.ask("custody/addresses")["stock"])
