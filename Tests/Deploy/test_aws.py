@@ -219,6 +219,8 @@ def test_a_machine_gets_its_certificate_tells_how_it_is_and_saves_backups(tmp_pa
         issuer, first = (own / "issuer.pem").read_text(), (own / "tls.pem").read_text()
         machine.run("certificate.sh")
         assert (own / "issuer.pem").read_text() == issuer and (own / "tls.pem").read_text() != first
+        assert (own / "castle.env").read_text().split() == [
+            "EXNODE_ADMIN_TLS_CERTIFICATE=/etc/castle/tls.pem", "EXNODE_ADMIN_TLS_KEY=/etc/castle/tls.key"]
         cluster.extra += ["--tls-certificate", str(own / "tls.pem"), "--tls-key", str(own / "tls.key")]
         cluster.tls = ssl.create_default_context(cafile=own / "issuer.pem")
 

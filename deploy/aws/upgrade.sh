@@ -44,6 +44,7 @@ install="aws s3 cp --only-show-errors s3://$(read_output .upgrade.files)/$file /
   DEBIAN_FRONTEND=noninteractive apt-get install -y -q /tmp/$file >/dev/null
   aws s3 cp --only-show-errors --recursive s3://$(read_output .upgrade.files)/node/ /usr/local/lib/castle/
   chmod 755 /usr/local/lib/castle/*.sh
+  /usr/local/lib/castle/certificate.sh
   /usr/local/lib/castle/services.sh
   systemctl restart castle
   exctl health --wait 120"
@@ -55,4 +56,11 @@ for id in $(printf '%s\n' "${ids[@]}" | grep -vx "$leader") "$leader"; do
   on_node "$id" "$install"
   balancers "$id" register
 done
+# Nodes of release 0.6 without a domain had no TLS, so the tools can switch only now.
+secure="if grep -q =http:// /etc/castle/node.env; then
+  sed -i 's|http://|https://|g; \$a CASTLE_CA=/etc/castle/issuer.pem' /etc/castle/node.env
+  sed 's/^/export /' /etc/castle/node.env >/etc/profile.d/castle.sh
+  systemctl restart castle-backup
+fi"
+for id in "${ids[@]}"; do on_node "$id" "$secure"; done
 on_node "${ids[0]}" "exctl verify"

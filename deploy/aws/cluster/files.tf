@@ -48,5 +48,5 @@ resource "aws_s3_object" "branding" {
 resource "aws_s3_object" "members" {
   bucket  = aws_s3_bucket.files.id
   key     = "members.json"
-  content = jsonencode({ peers = local.peers, admins = local.admin_urls, backup = local.backup_schedule })
+  content = jsonencode({ peers = local.peers, backup = local.backup_schedule })
 }

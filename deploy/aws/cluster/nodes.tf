@@ -20,7 +20,6 @@ locals {
   architecture = contains(data.aws_ec2_instance_type.node.supported_architectures, "arm64") ? "arm64" : "amd64"
   # Nodes may bootstrap a cluster only while they are exactly the initial members.
   is_new = toset(keys(local.nodes)) == var.founders
-  scheme = local.is_secure ? "https" : "http"
   peers  = join(",", [for id, address in local.addresses : "${id}=${address}:9081"])
 
   configuration = merge(
@@ -58,12 +57,11 @@ locals {
   )
 
   image      = var.ami_id == null ? data.aws_ami.debian[0].id : var.ami_id
-  admin_urls = [for id, address in local.addresses : "${local.scheme}://${address}:7081"]
+  admin_urls = [for id, address in local.addresses : "https://${address}:7081"]
 
   # Inputs of boot.sh. Values are placed in single quotes there, so they must not contain any.
   common_boot = {
     NAME          = var.name
-    SCHEME        = local.scheme
     HISTORY       = local.has_history ? "yes" : ""
     REGION        = data.aws_region.here.region
     FILES         = "s3://${aws_s3_bucket.files.bucket}"
@@ -77,7 +75,7 @@ locals {
       ID      = id
       ADDRESS = address
       # The local node comes first, so that it creates the snapshots that this instance uploads.
-      ADMINS = join(",", distinct(concat(["${local.scheme}://${address}:7081"], local.admin_urls)))
+      ADMINS = join(",", distinct(concat(["https://${address}:7081"], local.admin_urls)))
       STATE  = local.is_new ? "new" : "existing"
       ZONE   = "${data.aws_region.here.region}${local.nodes[id]}"
     })

@@ -27,7 +27,7 @@ if [[ -z $VOLUME ]]; then
   is_reader=yes
   ADDRESS=$(hostname -I | cut -d' ' -f1)
   ID=reader-$ADDRESS
-  ADMINS=$SCHEME://$ADDRESS:7081,$ADMINS
+  ADMINS=https://$ADDRESS:7081,$ADMINS
 fi
 
 # -- the volume: it comes after the machine has started, and is formatted only if it holds no file system
@@ -88,8 +88,8 @@ BACKUPS=$BACKUPS
 AWS_DEFAULT_REGION=$REGION
 CASTLE_ADMIN_URLS=$ADMINS
 CASTLE_ADMIN_TOKEN_FILE=/etc/castle/admin.token
+CASTLE_CA=/etc/castle/issuer.pem
 END
-[[ $SCHEME != https ]] || echo CASTLE_CA=/etc/castle/issuer.pem >>/etc/castle/node.env
 # The node reaches the history bucket with the instance role.
 [[ -z $HISTORY ]] || echo "AWS_REGION=$REGION" >/etc/castle/castle.env
 # For whoever opens a shell.
@@ -107,7 +107,7 @@ if [[ ! -s /etc/castle/castle.conf ]]; then
   } >/etc/castle/castle.conf
 fi
 /usr/local/lib/castle/secrets.sh
-[[ $SCHEME != https ]] || /usr/local/lib/castle/certificate.sh
+/usr/local/lib/castle/certificate.sh
 
 /usr/local/lib/castle/services.sh
 # A new read replica must have the proof and the branding before it serves customers.

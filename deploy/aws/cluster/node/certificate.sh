@@ -36,3 +36,7 @@ chmod 644 "$work/issuer.pem"
 chown --reference=admin.token "$work"/tls.*
 # The node reads both again within a second, and keeps the old pair until they belong together.
 mv "$work/issuer.pem" "$work/tls.pem" "$work/tls.key" .
+
+# Without a domain, only the admin port has TLS. These are variables because release 0.6 rejects the settings in a file.
+grep -qs -e ^tls-certificate -e ^EXNODE_ADMIN_TLS castle.conf castle.env ||
+  printf 'EXNODE_ADMIN_TLS_%s\n' CERTIFICATE=/etc/castle/tls.pem KEY=/etc/castle/tls.key >>castle.env

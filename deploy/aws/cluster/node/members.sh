@@ -9,9 +9,10 @@ cd /etc/castle
 export AWS_DEFAULT_REGION
 members=$(aws s3 cp --only-show-errors "$FILES/members.json" -)
 
-# This machine's own URL stays the first.
-urls=$(jq -er --arg own "${CASTLE_ADMIN_URLS%%,*}" '[$own] + (.admins - [$own]) | join(",")' <<<"$members")
 peers=$(jq -er .peers <<<"$members")
+# This machine's own URL stays the first, and the others get its scheme.
+urls=$(jq -Rr --arg own "${CASTLE_ADMIN_URLS%%,*}" --arg scheme "${CASTLE_ADMIN_URLS%%:*}" \
+  '[$own] + ([scan("=([^:]+)") | "\($scheme)://\(.[0]):7081"] - [$own]) | join(",")' <<<"$peers")
 [[ $urls == "$CASTLE_ADMIN_URLS" ]] ||
   sed -i "s|CASTLE_ADMIN_URLS=.*|CASTLE_ADMIN_URLS=$urls|" /etc/profile.d/castle.sh node.env
 

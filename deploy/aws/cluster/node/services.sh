@@ -17,7 +17,7 @@ timer report castle minutely
 timer members root minutely
 timer reserves castle minutely
 timer branding root minutely
-[[ -z ${CASTLE_CA:-} ]] || timer certificate root weekly
+timer certificate root weekly
 systemctl daemon-reload
 for unit in /etc/systemd/system/castle-*.timer; do systemctl enable --now "$(basename "$unit")"; done
 
