@@ -5,6 +5,8 @@ Not here: installing it (Tests/Kubernetes).
 
 import json
 import re
+import shutil
+import ssl
 import subprocess
 import sys
 from pathlib import Path
@@ -155,7 +157,7 @@ def test_every_setting_of_the_programs_has_a_value() -> None:
 
     found = render(EVERYTHING | {"oidc": EVERYTHING["oidc"] | {"label": "Acme"}})
     rendered = {name.removeprefix("EXNODE_").lower().replace("_", "-")
-                for name in environment(found) if name.startswith("EXNODE_")}
+                for name in environment(found) | environment(render({})) if name.startswith("EXNODE_")}
     scripted = set(re.findall(r'"--([a-z-]+)"', (CHART / "files" / "start.py").read_text()))
     free = set(SCHEMA["properties"]["settings"]["propertyNames"]["enum"])
     known = set(re.findall(r"^  --([a-z0-9-]+) <", help_text("exnode"), re.M))
@@ -179,7 +181,8 @@ def test_excustody_accepts_the_ethereum_connectors_settings_and_secrets(tmp_path
         (tmp_path / item["path"]).write_text(
             "abandon " * 11 + "about" if item["key"] == "mnemonic" else f"https://127.0.0.1/{item['key']}")
     config = one(found, "ConfigMap")["data"]["connector-eth.conf"]
-    (tmp_path / "conf").write_text(config.replace("/dev/shm/castle/", ""))
+    shutil.copy(ssl.get_default_verify_paths().cafile, tmp_path / "ca.crt")
+    (tmp_path / "conf").write_text(config.replace("/dev/shm/castle/", "").replace("/etc/castle-admin-tls/", ""))
     shown = subprocess.check_output(
         [BUILD / "excustody", "config", "check", "--offline", "--config", tmp_path / "conf"], text=True)
     assert "start-block = 24000000\n" in shown and "configuration: ok" in shown
@@ -225,6 +228,7 @@ def test_an_ingress_reaches_the_nodes_and_only_its_controller_may() -> None:
     values = {"ingress": ingress, "fix": {"enabled": True}, "tls": {"existingSecret": "tls"}}
     found = render(values)
     assert environment(found)["EXNODE_TLS_PORTS"] == "fix"
+    assert environment(found)["EXNODE_PROXY_PROTOCOL_PORTS"] == "none"
     rule, = (rule for rule in one(found, "NetworkPolicy")["spec"]["ingress"] if {"port": 8081} in rule["ports"])
     assert rule["from"] == [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "traefik"}}}]
     ingress["annotations"] = {"nginx.ingress.kubernetes.io/backend-protocol": "HTTPS"}
@@ -273,6 +277,17 @@ def test_no_pod_needs_a_flag_of_kubectl_drain_and_only_nodes_get_the_cluster_sec
         keys = [source["secret"].get("items") for source in sources if source["secret"]["name"] == "castle"]
         is_node = name in ("castle", "castle-readers") or name.startswith("castle-preflight")
         assert keys in ([[None]] if is_node else [[], [[{"key": "admin.token", "path": "admin.token"}]]]), name
+
+
+def test_every_pod_verifies_the_admin_ports_and_only_nodes_get_their_key() -> None:
+    found = render(EVERYTHING | {"tls": {"existingSecret": "tls", "ports": "fix"}})
+    assert not re.search(r"http://[\w.-]+-nodes", json.dumps(found))
+    for name, pod in pods(found).items():
+        secret = next(volume for volume in pod["volumes"] if volume["name"] == "admin-tls")["secret"]
+        is_node = name in ("castle", "castle-readers") or name.startswith("castle-preflight")
+        assert secret["secretName"] == "castle-admin-tls"
+        assert [item["key"] for item in secret["items"]] == ["tls.crt", "tls.key"][:1 + is_node], name
+        assert {"name": "admin-tls", "mountPath": "/etc/castle-admin-tls"} in pod["containers"][0]["volumeMounts"], name
 
 
 def test_monitoring_has_the_shipped_rules_and_their_job_names() -> None:
@@ -332,8 +347,8 @@ def test_the_regions_agree_on_the_voters_and_each_runs_its_own() -> None:
         assert [(voter["region"], voter["name"], voter["host"]) for voter in voters] == [
             (voter["region"], f"castle-{voter['host'][1]}", voter["host"]) for voter in VOTERS]
         assert {voter["region"] for voter in voters if voter["is_local"]} == {local}
-        own = [f"http://castle-{n}.castle-nodes:7081" for n in range(count)]
-        others = [f"http://{voter['host']}:7081" for voter in VOTERS if voter["region"] != local]
+        own = [f"https://castle-{n}.castle-nodes:7081" for n in range(count)]
+        others = [f"https://{voter['host']}:7081" for voter in VOTERS if voter["region"] != local]
         assert variables["CASTLE_ADMIN_URLS"].split(",") == own + others
         assert one(found, "StatefulSet")["spec"]["replicas"] == count
         assert one(found, "PodDisruptionBudget")["spec"]["maxUnavailable"] == 0

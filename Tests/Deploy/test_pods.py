@@ -5,6 +5,7 @@ Not here: everything that needs the Kubernetes API (Tests/Kubernetes).
 
 import json
 import os
+import re
 import secrets
 import shutil
 import signal
@@ -14,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+import guides
 from castle import BUILD, until
 from manifests import manifests, one
 
@@ -34,13 +36,15 @@ class Pod:
         # The fourth is none of the three, and comes and goes.
         self.role = self.name if place < 3 else "reader"
         self.process: subprocess.Popen[bytes] | None = None
+        container, = one(manifests("base"), "StatefulSet")["spec"]["template"]["spec"]["containers"]
+        self.variables = [f"{entry['name']}={entry['value']}" for entry in container["env"] if "value" in entry]
         run("ip", "netns", "add", self.host)
         run("ip", "-n", switch, "link", "add", self.name, "type", "veth", "peer", "name", "eth0", "netns", self.host)
         run("ip", "-n", switch, "link", "set", self.name, "master", "switch", "up")
         run("ip", "-n", self.host, "addr", "add", f"{self.address}/24", "dev", "eth0")
         for device in ("lo", "eth0"):
             run("ip", "-n", self.host, "link", "set", device, "up")
-        for part in ("etc/castle", "etc/castle-secrets", "var/castle", "shm"):
+        for part in ("etc/castle", "etc/castle-secrets", "etc/castle-admin-tls", "var/castle", "shm"):
             (folder / part).mkdir(parents=True)
         names = [f"10.9.0.{n + 1} castle-{n}.castle-nodes" for n in range(3)]
         (folder / "etc" / "hosts").write_text("\n".join(["127.0.0.1 localhost", *names, ""]))
@@ -50,8 +54,11 @@ class Pod:
             (folder / "etc" / "castle" / name).write_text(text)
             (folder / "etc" / "castle" / name).chmod(0o555)
         genesis = subprocess.run([BUILD / "exctl", "genesis"], capture_output=True, text=True, check=True).stdout
-        for name, text in (("admin.token", token), ("cluster.secret", secret), ("genesis.json", genesis)):
-            file = folder / "etc" / "castle-secrets" / name
+        for name, text in (
+                ("secrets/admin.token", token), ("secrets/cluster.secret", secret), ("secrets/genesis.json", genesis),
+                ("admin-tls/ca.crt", (folder.parent / "tls.crt").read_text()),
+                ("admin-tls/tls.key", (folder.parent / "tls.key").read_text())):
+            file = folder / "etc" / f"castle-{name}"
             file.write_text(text)
             # As Kubernetes shows a Secret to a pod with an fsGroup.
             os.chown(file, 0, USER)
@@ -62,9 +69,8 @@ class Pod:
     def command(self, *words: str) -> list[str]:
         mounts = [f"mount --bind '{self.folder}/{part}' {to}" for part, to in
                   (("var", "/var/lib"), ("shm", "/dev/shm"), ("etc", "/etc"))]
-        urls = ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
         variables = [f"PATH={BUILD}:/usr/bin:/bin", f"POD={self.role}", f"ADDRESS={self.address}",
-                     f"CASTLE_ADMIN_URLS={urls}", "CASTLE_ADMIN_TOKEN_FILE=/etc/castle-secrets/admin.token"]
+                     *self.variables]
         user = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups", "--no-new-privs"]
         script = " && ".join([*mounts, 'exec "$@"'])
         return ["ip", "netns", "exec", self.host, "sh", "-c", script, "sh", *user, "env", *variables, *words]
@@ -112,6 +118,8 @@ def pods(tmp_path: Path) -> Iterator[list[Pod]]:
     try:
         run("ip", "-n", switch, "link", "add", "switch", "type", "bridge")
         run("ip", "-n", switch, "link", "set", "switch", "up")
+        command = re.search(r"openssl req .*\n.*", guides.read("kubernetes#Kustomize"))[0]
+        subprocess.run(command, shell=True, cwd=tmp_path, check=True, capture_output=True)
         token, secret = secrets.token_hex(16), secrets.token_hex(32)
         for place in range(4):
             made.append(Pod(switch, tmp_path / str(place), place, token, secret))
@@ -175,6 +183,8 @@ def test_pods_found_an_exchange_once_and_keep_their_identities(pods: list[Pod]) 
     for pod in pods:
         until(30, pod.log, lambda: "refusing to start" in pod.log())
         assert "Restore a backup" in pod.attempt("exctl", "status").stderr
+        # The kubelet's probes use no TLS.
+        assert "Restore a backup" in pod.output("curl", "-s", "http://127.0.0.1:7081/health/live")
         assert pod.output("ls", "/var/lib/castle") == ""
 
     # With a stale address, one empty pod responds twice. The third volume could still have data.
@@ -188,7 +198,8 @@ def test_a_connector_pauses_and_starts_without_the_voters_variables(pods: list[P
     pod = pods[0]
     pod.output("touch", "/var/lib/castle/pause")
     pod.start("env", "-u", "POD", "-u", "CASTLE_ADMIN_URLS", "/etc/castle/start.py", "connector", "ltc")
-    until(30, pod.log, lambda: "paused for maintenance" in pods[1].attempt("exctl", "status").stderr)
+    until(30, pod.log, lambda: "paused for maintenance" in pod.log())
+    assert "connector-ltc.conf" not in pod.log()
     pod.output("rm", "/var/lib/castle/pause")
     # The manifests have no connector, so excustody starts and finds no settings.
     assert pod.process.wait(timeout=30) != 0 and "/etc/castle/connector-ltc.conf" in pod.log(), pod.log()

@@ -115,10 +115,10 @@ class Installation:
             if "deletionTimestamp" not in pod["metadata"] and any(
                 (state["type"], state["status"]) == ("Ready", "True") for state in pod["status"].get("conditions", [])))
 
-    def wait_ready(self):
+    def wait_ready(self, **where):
         """Waits until the voters are ready, and reach each other under their present addresses."""
         eventually(300, "the voters are not ready", lambda: self.ready_pods() == VOTERS)
-        self.exec("exctl", "health", "--wait", "90")
+        self.exec("exctl", "health", "--wait", "90", **where)
 
     def restart(self, pod):
         self.kubectl("delete", "pod", pod)

@@ -38,6 +38,21 @@ def test_one_command_installs_three_voters_in_three_zones(castle):
     assert castle.try_exec("ls", "/var/run/secrets/kubernetes.io").returncode != 0
 
 
+def test_the_admin_ports_need_the_generated_certificate_which_can_be_replaced(castle):
+    def status(*words):
+        return castle.exec("curl", "-so", "/dev/null", "-w", "%{http_code}", *words)
+
+    host, old = f"castle-1.castle-nodes.{castle.namespace}.svc:7081", castle.secret("castle-admin-tls")
+    assert [status(f"http://{host}{path}") for path in ("/admin/v1/status", "/metrics")] == ["403", "200"]
+    assert status("--cacert", "/etc/castle-admin-tls/ca.crt", f"https://{host}/admin/v1/status") == "401"
+    castle.kubectl("delete", "secret", "castle-admin-tls")
+    castle.upgrade()
+    new = castle.secret("castle-admin-tls")["tls.crt"]
+    assert new != old["tls.crt"]
+    eventually(150, "the old certificate stays", lambda: castle.exec("cat", "/etc/castle-admin-tls/ca.crt") == new)
+    castle.wait_ready()
+
+
 def test_an_upgrade_cannot_rename_the_exchange_or_change_its_volumes(castle):
     assert "would replace the exchange 'castle'" in castle.rejected("upgrade", fullnameOverride="other")
     for key, value in (("size", "200Gi"), ("storageClass", "fast")):

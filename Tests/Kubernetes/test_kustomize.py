@@ -2,21 +2,27 @@
 
 import json
 import os
+import re
 import secrets
 
 import pytest
 
+import guides
 from castle import ROOT
-from installation import CHART, OLD_DEPLOY, OLD_VERSION, VOTERS, eventually, reachable
+from installation import CHART, OLD_DEPLOY, OLD_VERSION, VOTERS, eventually, reachable, run
 from traders import Market
 
 MANIFESTS = ROOT / "deploy" / "kubernetes"
 
 
 def restart_all(castle):
+    """Until the last pod is replaced, only a pod of the last release reaches all admin ports."""
     leader = castle.leader()
     for pod in sorted(VOTERS, key=lambda pod: pod == leader):
-        castle.restart(pod)
+        castle.kubectl("delete", "pod", pod)
+        castle.wait_ready(pod=leader)
+    castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
+    castle.wait_ready()
 
 
 @pytest.fixture(scope="module")
@@ -45,9 +51,10 @@ def test_upgrade_from_the_last_release_keeps_every_identity(castle, market):
     overlay.mkdir()
     base, readers = (os.path.relpath(MANIFESTS / name, overlay) for name in ("base", "readers"))
     (overlay / "kustomization.yaml").write_text(f"resources: [{base}]\ncomponents: [{readers}]\n")
+    commands = re.search(r"openssl req .*\n.*\nkubectl create secret tls .*", guides.read("kubernetes#Kustomize"))[0]
+    run("bash", "-ec", f"cd {overlay}; {commands} -n {castle.namespace}")
     with market.trading():
         castle.kubectl("apply", "-k", overlay)
-        castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
     # A container of an old pod restarts with the new scripts.
     scripts = sorted((CHART / "files").glob("*.py"))
     wanted = "".join(script.read_text() for script in scripts)

@@ -64,10 +64,10 @@ class Regions:
             self.certify(release, f"DNS:castle-0.{release.namespace}.svc.cluster.local")
 
     def certify(self, release, name):
-        pair = (self.folder / "tls.crt", self.folder / "tls.key")
+        pair = (self.folder / "own.crt", self.folder / "own.key")
         self.issuer.issue(*pair, names=f"DNS:*.castle-nodes.{release.namespace}.svc,{name}")
         release.set_secret("tls", {
-            "ca.crt": self.issuer.certificate.read_text(), **{file.name: file.read_text() for file in pair}})
+            "ca.crt": self.issuer.certificate.read_text(), **{"tls" + file.suffix: file.read_text() for file in pair}})
 
     def delete(self, *releases):
         for release in releases:
@@ -77,6 +77,7 @@ class Regions:
     def follow(self, commands):
         for name, values in (("castle.yaml", self.values), ("regions.yaml", self.layout)):
             (self.folder / name).write_text(json.dumps(values))
+        commands = commands.replace("castle.internal", "svc.cluster.local")
         done = subprocess.run(["bash", "-ec", commands], cwd=self.folder, capture_output=True, text=True, timeout=900,
                               env=os.environ | {"KUBECONFIG": str(self.contexts)})
         assert done.returncode == 0, commands + done.stdout + done.stderr
@@ -90,6 +91,8 @@ class Regions:
     def install(self, release, **values):
         self.follow(f"kubectl --context {release.namespace} create secret generic castle"
                     " --from-file=cluster.secret --from-file=admin.token")
+        self.follow(f"kubectl --context {release.namespace} create secret tls castle-admin-tls"
+                    " --cert tls.crt --key tls.key")
         self.configured(release).helm("install", **values)
 
     def statuses(self):
@@ -219,6 +222,11 @@ def test_a_release_keeps_its_place_and_no_voter_is_evicted(castle):
         castle.certify(release, "DNS:other.example")
         assert "must be valid for castle-0.c.svc.cluster.local" in release.rejected("upgrade")
         release.set_secret("tls", working)
+    else:
+        working = release.secret("castle-admin-tls")
+        release.kubectl("delete", "secret", "castle-admin-tls")
+        assert "DNS:castle-0.c.svc.cluster.local" in release.rejected("upgrade")
+        release.set_secret("castle-admin-tls", working)
 
 
 def test_the_guide_upgrades_the_regions_without_a_failed_order(castle, market):

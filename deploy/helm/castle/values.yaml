@@ -98,7 +98,8 @@ networkPolicy:
   enabled: true
 
 tls:
-  # A Secret of type kubernetes.io/tls, which enables TLS on the nodes. Renewals need no restart.
+  # A Secret of type kubernetes.io/tls, for the FIX and client ports. Renewals need no restart. The admin port always has
+  # TLS: unless `ports` is "all", it uses the Secret NAME-admin-tls, which the chart generates in a single region.
   existingSecret: ""
   # "fix" uses the certificate only for FIX. "all" uses it on the client and admin ports too. The Secret then needs the
   # key ca.crt, and the certificate must also name *.NAME-nodes.NAMESPACE.svc. Default: "all", or "fix" if both FIX and

@@ -96,8 +96,9 @@ spec:
           envFrom:
             - secretRef: {name: "castle-backup", optional: true}
           env:
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
           resources:
             limits:
               memory: 512Mi
@@ -107,6 +108,7 @@ spec:
           volumeMounts:
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
       containers:
         - name: exctl
           image: castle
@@ -120,8 +122,9 @@ spec:
           envFrom:
             - secretRef: {name: "castle-backup"}
           env:
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
           readinessProbe:
             exec: {command: [/etc/castle/backup_ready.py]}
             periodSeconds: 15
@@ -135,9 +138,15 @@ spec:
           volumeMounts:
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
       volumes:
         - name: settings
           configMap: {name: castle, defaultMode: 0555}
+        - name: admin-tls
+          secret:
+            secretName: castle-admin-tls
+            items:
+              - {key: tls.crt, path: ca.crt}
         - name: secrets
           projected:
             defaultMode: 0440

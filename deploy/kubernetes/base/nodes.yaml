@@ -106,8 +106,9 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
           resources:
             limits:
               memory: 4Gi
@@ -118,6 +119,7 @@ spec:
             - {name: data, mountPath: /var/lib/castle}
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
             - {name: api, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}
       containers:
         - name: exnode
@@ -151,6 +153,7 @@ spec:
             - {name: data, mountPath: /var/lib/castle}
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
             - {name: backup, mountPath: /etc/castle-backup}
           env:
             - name: POD
@@ -160,8 +163,11 @@ spec:
             - name: EXNODE_ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
+            - {name: EXNODE_ADMIN_TLS_CERTIFICATE, value: "/etc/castle-admin-tls/ca.crt"}
+            - {name: EXNODE_ADMIN_TLS_KEY, value: "/etc/castle-admin-tls/tls.key"}
           lifecycle:
             # Wait for the services to remove the pod, because its port closes within two seconds of SIGTERM.
             preStop:
@@ -179,6 +185,12 @@ spec:
       volumes:
         - name: settings
           configMap: {name: castle, defaultMode: 0555}
+        - name: admin-tls
+          secret:
+            secretName: castle-admin-tls
+            items:
+              - {key: tls.crt, path: ca.crt}
+              - {key: tls.key, path: tls.key, mode: 0440}
         - name: secrets
           projected:
             defaultMode: 0440

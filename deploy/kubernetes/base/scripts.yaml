@@ -9,6 +9,89 @@ metadata:
     app.kubernetes.io/name: castle
     app.kubernetes.io/instance: "castle"
 data:
+  admin_tls.py: |
+    """The certificate with which the pods verify the admin ports."""
+  
+    import os
+    import shlex
+    import subprocess
+    from pathlib import Path
+  
+    import pod
+    from pod import Failure
+    from secret_files import COPIES, MOUNTED
+  
+  
+    def own_files() -> tuple[Path, Path] | None:
+        """Returns the admin port's own certificate and key, unless it uses those of tls.existingSecret."""
+        if certificate := os.environ.get("EXNODE_ADMIN_TLS_CERTIFICATE"):
+            return Path(certificate), Path(os.environ["EXNODE_ADMIN_TLS_KEY"])
+        return None
+  
+  
+    def hosts(voters: list[pod.Voter]) -> list[str]:
+        """Returns the names under which pods reach some voters."""
+        names = [str(voter.url.hostname) for voter in voters]
+        names += [voter.host for voter in voters if voter.region]
+        return list(dict.fromkeys(names))
+  
+  
+    def shared_hosts() -> list[str]:
+        """Returns the names for a certificate that all voters use, in all regions."""
+        return list(dict.fromkeys([f"{voter.name}.{pod.release()}-nodes" for voter in pod.voters()] + hosts(pod.voters())))
+  
+  
+    def is_address(host: str) -> bool:
+        return host.replace(".", "").isdigit()
+  
+  
+    def request(names: list[str]) -> list[str]:
+        """Returns the command that writes a self-signed pair to the current directory."""
+        alternatives = ",".join(f"IP:{name}" if is_address(name) else f"DNS:{name}" for name in names)
+        return [
+            "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "3650", "-subj", f"/CN={pod.release()}",
+            "-addext", "basicConstraints=critical,CA:FALSE", "-addext", f"subjectAltName={alternatives}",
+            "-keyout", "tls.key", "-out", "tls.crt"]
+  
+  
+    def remedy() -> str:
+        if not pod.voters()[0].region:
+            return "delete the Secret, and the chart generates another"
+        command = shlex.join(request(shared_hosts()))
+        return f"create the same Secret of type tls in every region, from the files of this command: {command}"
+  
+  
+    def generate() -> dict[str, bytes]:
+        """Returns the content for the Secret NAME-admin-tls if that is missing. This process then uses the new pair."""
+        files = own_files()
+        if not files or all(file.exists() for file in files):
+            return {}
+        if pod.voters()[0].region:
+            raise Failure(f"the Secret '{pod.release()}-admin-tls' is missing; {remedy()}")
+        folder = COPIES / "admin-tls"
+        folder.mkdir(parents=True)
+        # Services in other namespaces need the longer names.
+        domain = f"*.{pod.release()}-nodes.{os.environ['NAMESPACE']}.svc"
+        command = request([*shared_hosts(), domain, f"{domain}.cluster.local"])
+        subprocess.run(command, cwd=folder, check=True, capture_output=True)
+        os.environ.update(EXNODE_ADMIN_TLS_CERTIFICATE=f"{folder}/tls.crt", EXNODE_ADMIN_TLS_KEY=f"{folder}/tls.key")
+        return {file.name: file.read_bytes() for file in folder.iterdir()}
+  
+  
+    def check() -> None:
+        """Checks that the pods will trust each other's admin ports."""
+        if files := own_files():
+            root, chain, names = files[0], files[0], shared_hosts()
+            subject, advice = f"the certificate in the Secret '{pod.release()}-admin-tls'", f"; {remedy()}"
+        else:
+            root, chain, names = MOUNTED / "ca.crt", MOUNTED / "tls.crt", hosts(pod.local_voters())
+            subject, advice = "tls.existingSecret: with tls.ports=all, the certificate", ""
+        for name in names:
+            done = subprocess.run(
+                ["openssl", "verify", "-CAfile", root, "-untrusted", chain, "-purpose", "sslserver",
+                 "-verify_ip" if is_address(name) else "-verify_hostname", name, chain], capture_output=True, text=True)
+            if done.returncode != 0:
+                raise Failure(f"{subject} must be valid for {name}: {done.stderr.strip()}{advice}")
   backup_guard.py: |
     #!/usr/bin/env python3
     """Keeps the voters from founding an exchange while the backup destination holds one, as after a lost namespace.
@@ -547,6 +630,7 @@ data:
     import os
     import re
     import signal
+    import socket
     import ssl
     import sys
     import threading
@@ -684,9 +768,19 @@ data:
   
     @contextlib.contextmanager
     def serving(port: int, code: int, body: Callable[[], object], tls: ssl.SSLContext | None = None) -> Iterator[None]:
-        """Meanwhile answers every request to a port with a status code and JSON."""
+        """Meanwhile answers every request to a port with a status code and JSON. As on a node, TLS is optional."""
   
         class Handler(http.server.BaseHTTPRequestHandler):
+            def setup(self) -> None:
+                # A TLS connection starts with the record type of a handshake.
+                if tls and self.request.recv(1, socket.MSG_PEEK) == b"\x16":
+                    self.request = tls.wrap_socket(self.request, server_side=True)
+                super().setup()
+  
+            def finish(self) -> None:
+                super().finish()
+                self.request.close()
+  
             def do_GET(self) -> None:
                 encoded = json.dumps(body()).encode()
                 self.send_response(code)
@@ -698,8 +792,6 @@ data:
                 pass
   
         with http.server.ThreadingHTTPServer(("", port), Handler) as server:
-            if tls:
-                server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
             threading.Thread(target=server.serve_forever, daemon=True).start()
             try:
                 yield
@@ -734,8 +826,9 @@ data:
     #!/usr/bin/env python3
     """The Helm hook that runs before an installation, upgrade or rollback changes anything.
   
-    It checks the values with the programs of the new image, and generates the cluster's Secret once. Helm never sees that
-    Secret, so no upgrade, rollback or uninstallation can change it. The chart describes the checks in preflight.json.
+    It checks the values with the programs of the new image, and generates the cluster's Secret and the admin port's
+    certificate once. Helm never sees those Secrets, so no upgrade, rollback or uninstallation can change them. The chart
+    describes the checks in preflight.json.
     """
   
     import base64
@@ -745,12 +838,12 @@ data:
     from pathlib import Path
     from typing import Any
   
+    import admin_tls
     import kube
     import pod
     import secret_files
     import start
     from pod import CONFIG, GUIDE, Failure, log
-    from secret_files import MOUNTED
   
     REFERENCES = Path("/etc/castle-references")
     BRANDING = Path("/etc/castle-branding")
@@ -790,14 +883,12 @@ data:
         return {key: secrets.token_hex(32).encode() + b"\n" for key in ("cluster.secret", "admin.token")}
   
   
-    def check_certificate() -> None:
-        """Checks that the pods will trust each other's admin ports."""
-        local = pod.local_voters()
-        for host in [str(voter.url.hostname) for voter in local] + [voter.host for voter in local if voter.region]:
-            option = "-verify_ip" if host.replace(".", "").isdigit() else "-verify_hostname"
-            check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {host}", [
-                "openssl", "verify", "-CAfile", f"{MOUNTED}/ca.crt", "-untrusted", f"{MOUNTED}/tls.crt",
-                "-purpose", "sslserver", option, host, f"{MOUNTED}/tls.crt"])
+    def create_secret(name: str, files: dict[str, bytes]) -> None:
+        """Does nothing without files."""
+        if files:
+            encoded = {key: base64.b64encode(content).decode() for key, content in files.items()}
+            kube.apply("Secret", name, encoded, "castle-preflight")
+            log(f"generated the Secret {name}")
   
   
     def is_ready(voter: pod.Voter) -> bool:
@@ -834,8 +925,8 @@ data:
         secret_files.copy()
         for name, content in generated.items():
             secret_files.write(name, content)
-        if pod.voters()[0].url.scheme == "https":
-            check_certificate()
+        certificate = admin_tls.generate()
+        admin_tls.check()
         ready = {voter: is_ready(voter) for voter in pod.voters()}
         # A running exchange no longer reads its genesis, which may predate stricter rules.
         state = ["existing"]
@@ -852,10 +943,8 @@ data:
                 check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
         if plan["isRolling"] and replaces_voters():
             check_quorum(ready)
-        if generated:
-            encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}
-            kube.apply("Secret", pod.release(), encoded, "castle-preflight")
-            log(f"generated the Secret {pod.release()}")
+        create_secret(pod.release(), generated)
+        create_secret(f"{pod.release()}-admin-tls", certificate)
   
   
     if __name__ == "__main__":
@@ -1002,6 +1091,7 @@ data:
     from pathlib import Path
     from typing import NoReturn
   
+    import admin_tls
     import backup_guard
     import identity
     import pod
@@ -1023,7 +1113,7 @@ data:
         tls, local = None, pod.local_voters()
         if local and local[0].url.scheme == "https":
             tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-            tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
+            tls.load_cert_chain(*admin_tls.own_files() or (MOUNTED / "tls.crt", MOUNTED / "tls.key"))
         body = {"pod": os.environ.get("POD"), "region": local[0].region if local else "", "waiting": cause, "error": reason}
         with pod.serving(7081, 503, lambda: body, tls):
             yield body

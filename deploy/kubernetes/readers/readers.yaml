@@ -77,13 +77,17 @@ spec:
             - {name: data, mountPath: /var/lib/castle}
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
           env:
             - {name: POD, value: reader}
             - name: ADDRESS
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
+            - {name: EXNODE_ADMIN_TLS_CERTIFICATE, value: "/etc/castle-admin-tls/ca.crt"}
+            - {name: EXNODE_ADMIN_TLS_KEY, value: "/etc/castle-admin-tls/tls.key"}
           lifecycle:
             preStop:
               exec: {command: [sleep, "15"]}
@@ -99,6 +103,12 @@ spec:
           emptyDir: {sizeLimit: 50Gi}
         - name: settings
           configMap: {name: castle, defaultMode: 0555}
+        - name: admin-tls
+          secret:
+            secretName: castle-admin-tls
+            items:
+              - {key: tls.crt, path: ca.crt}
+              - {key: tls.key, path: tls.key, mode: 0440}
         - name: secrets
           projected:
             defaultMode: 0440

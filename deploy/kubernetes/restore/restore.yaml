@@ -51,8 +51,9 @@ spec:
           envFrom:
             - secretRef: {name: "castle-backup"}
           env:
-            - {name: CASTLE_ADMIN_URLS, value: "http://castle-0.castle-nodes:7081,http://castle-1.castle-nodes:7081,http://castle-2.castle-nodes:7081"}
+            - {name: CASTLE_ADMIN_URLS, value: "https://castle-0.castle-nodes:7081,https://castle-1.castle-nodes:7081,https://castle-2.castle-nodes:7081"}
             - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+            - {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
             - {name: TMPDIR, value: /var/lib/castle}
           resources:
             limits:
@@ -64,11 +65,17 @@ spec:
             - {name: data, mountPath: /var/lib/castle}
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: admin-tls, mountPath: /etc/castle-admin-tls}
       volumes:
         - name: data
           persistentVolumeClaim: {claimName: data-castle-0}
         - name: settings
           configMap: {name: castle, defaultMode: 0555}
+        - name: admin-tls
+          secret:
+            secretName: castle-admin-tls
+            items:
+              - {key: tls.crt, path: ca.crt}
         - name: secrets
           projected:
             defaultMode: 0440

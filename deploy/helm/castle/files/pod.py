@@ -11,6 +11,7 @@ import json
 import os
 import re
 import signal
+import socket
 import ssl
 import sys
 import threading
@@ -148,9 +149,19 @@ def has_cluster() -> bool:
 
 @contextlib.contextmanager
 def serving(port: int, code: int, body: Callable[[], object], tls: ssl.SSLContext | None = None) -> Iterator[None]:
-    """Meanwhile answers every request to a port with a status code and JSON."""
+    """Meanwhile answers every request to a port with a status code and JSON. As on a node, TLS is optional."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
+        def setup(self) -> None:
+            # A TLS connection starts with the record type of a handshake.
+            if tls and self.request.recv(1, socket.MSG_PEEK) == b"\x16":
+                self.request = tls.wrap_socket(self.request, server_side=True)
+            super().setup()
+
+        def finish(self) -> None:
+            super().finish()
+            self.request.close()
+
         def do_GET(self) -> None:
             encoded = json.dumps(body()).encode()
             self.send_response(code)
@@ -162,8 +173,6 @@ def serving(port: int, code: int, body: Callable[[], object], tls: ssl.SSLContex
             pass
 
     with http.server.ThreadingHTTPServer(("", port), Handler) as server:
-        if tls:
-            server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             yield

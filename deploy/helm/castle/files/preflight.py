@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """The Helm hook that runs before an installation, upgrade or rollback changes anything.
 
-It checks the values with the programs of the new image, and generates the cluster's Secret once. Helm never sees that
-Secret, so no upgrade, rollback or uninstallation can change it. The chart describes the checks in preflight.json.
+It checks the values with the programs of the new image, and generates the cluster's Secret and the admin port's
+certificate once. Helm never sees those Secrets, so no upgrade, rollback or uninstallation can change them. The chart
+describes the checks in preflight.json.
 """
 
 import base64
@@ -12,12 +13,12 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import admin_tls
 import kube
 import pod
 import secret_files
 import start
 from pod import CONFIG, GUIDE, Failure, log
-from secret_files import MOUNTED
 
 REFERENCES = Path("/etc/castle-references")
 BRANDING = Path("/etc/castle-branding")
@@ -57,14 +58,12 @@ def new_secret(is_restoring: bool) -> dict[str, bytes]:
     return {key: secrets.token_hex(32).encode() + b"\n" for key in ("cluster.secret", "admin.token")}
 
 
-def check_certificate() -> None:
-    """Checks that the pods will trust each other's admin ports."""
-    local = pod.local_voters()
-    for host in [str(voter.url.hostname) for voter in local] + [voter.host for voter in local if voter.region]:
-        option = "-verify_ip" if host.replace(".", "").isdigit() else "-verify_hostname"
-        check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {host}", [
-            "openssl", "verify", "-CAfile", f"{MOUNTED}/ca.crt", "-untrusted", f"{MOUNTED}/tls.crt",
-            "-purpose", "sslserver", option, host, f"{MOUNTED}/tls.crt"])
+def create_secret(name: str, files: dict[str, bytes]) -> None:
+    """Does nothing without files."""
+    if files:
+        encoded = {key: base64.b64encode(content).decode() for key, content in files.items()}
+        kube.apply("Secret", name, encoded, "castle-preflight")
+        log(f"generated the Secret {name}")
 
 
 def is_ready(voter: pod.Voter) -> bool:
@@ -101,8 +100,8 @@ def main() -> None:
     secret_files.copy()
     for name, content in generated.items():
         secret_files.write(name, content)
-    if pod.voters()[0].url.scheme == "https":
-        check_certificate()
+    certificate = admin_tls.generate()
+    admin_tls.check()
     ready = {voter: is_ready(voter) for voter in pod.voters()}
     # A running exchange no longer reads its genesis, which may predate stricter rules.
     state = ["existing"]
@@ -119,10 +118,8 @@ def main() -> None:
             check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
     if plan["isRolling"] and replaces_voters():
         check_quorum(ready)
-    if generated:
-        encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}
-        kube.apply("Secret", pod.release(), encoded, "castle-preflight")
-        log(f"generated the Secret {pod.release()}")
+    create_secret(pod.release(), generated)
+    create_secret(f"{pod.release()}-admin-tls", certificate)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NoReturn
 
+import admin_tls
 import backup_guard
 import identity
 import pod
@@ -39,7 +40,7 @@ def waiting(cause: str, reason: str) -> Iterator[Status]:
     tls, local = None, pod.local_voters()
     if local and local[0].url.scheme == "https":
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-        tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
+        tls.load_cert_chain(*admin_tls.own_files() or (MOUNTED / "tls.crt", MOUNTED / "tls.key"))
     body = {"pod": os.environ.get("POD"), "region": local[0].region if local else "", "waiting": cause, "error": reason}
     with pod.serving(7081, 503, lambda: body, tls):
         yield body

@@ -5,9 +5,7 @@
 {{- $ := first . -}}
 admin-urls = {{ include "castle.adminURLs" $ }}
 admin-token-file = /dev/shm/castle/token
-{{- if include "castle.https" $ }}
-admin-ca-file = /dev/shm/castle/ca.crt
-{{- end }}
+admin-ca-file = /etc/castle-admin-tls/ca.crt
 {{- range include "castle.connectorKeys" . | splitList " " }}
 {{ . }}-file = /dev/shm/castle/{{ . }}
 {{- end }}

@@ -30,18 +30,18 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 {{- end }}
 {{- end -}}
 
-{{/* Not empty if the client and admin ports use TLS. */}}
+{{/* Not empty if the client and admin ports use tls.existingSecret. Otherwise the admin port has its own certificate. */}}
 {{- define "castle.https" -}}
 {{- if and .Values.tls.existingSecret (eq .Values.tls.ports "all") }}true{{ end -}}
 {{- end -}}
 
-{{/* (list $ POD): with TLS, the name is long enough for a wildcard certificate. */}}
+{{/* (list $ POD): a wildcard in tls.existingSecret needs the longer name. */}}
 {{- define "castle.adminURL" -}}
 {{- $ := first . -}}
 {{- if include "castle.https" $ -}}
 https://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes.{{ $.Release.Namespace }}.svc:7081
 {{- else -}}
-http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
+https://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 {{- end -}}
 {{- end -}}
 
@@ -51,7 +51,7 @@ http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 {{ if $n }},{{ end }}{{ include "castle.adminURL" (list $ (printf "%s-%d" (include "castle.name" $) $n)) }}
 {{- end -}}
 {{- range .Values.regions.voters -}}
-{{ if ne .region $.Values.regions.local }},{{ include "castle.remoteAdminURL" (list $ .host) }}{{ end }}
+{{ if ne .region $.Values.regions.local }},https://{{ .host }}:7081{{ end }}
 {{- end -}}
 {{- end -}}
 
@@ -59,9 +59,7 @@ http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 {{- define "castle.adminEnv" -}}
 - {name: CASTLE_ADMIN_URLS, value: {{ include "castle.adminURLs" . | quote }}}
 - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
-{{- if include "castle.https" . }}
-- {name: CASTLE_CA, value: /etc/castle-secrets/ca.crt}
-{{- end }}
+- {name: CASTLE_CA, value: /etc/castle-admin-tls/ca.crt}
 {{- if .Values.regions.voters }}
 - {name: REGION_VOTERS, value: {{ include "castle.regionVoters" . | squote }}}
 {{- end }}
@@ -147,10 +145,15 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end -}}
 
-{{/* The mounts of the two volumes that every pod has. */}}
+{{/* The mounts of the volumes of castle.secretVolumes. */}}
+{{- define "castle.secretMounts" -}}
+- {name: secrets, mountPath: /etc/castle-secrets}
+- {name: admin-tls, mountPath: /etc/castle-admin-tls}
+{{- end -}}
+
 {{- define "castle.mounts" -}}
 - {name: settings, mountPath: /etc/castle}
-- {name: secrets, mountPath: /etc/castle-secrets}
+{{ include "castle.secretMounts" . }}
 {{- end -}}
 
 {{- define "castle.settingsVolume" -}}

@@ -16,6 +16,9 @@
     {{- $_ = merge $settings (dict "tls-certificate" (print $files "/tls.crt") "tls-key" (print $files "/tls.key") "tls-ports" .ports) -}}
   {{- end -}}
 {{- end -}}
+{{- if not (include "castle.https" .) -}}
+  {{- $_ = merge $settings (dict "admin-tls-certificate" "/etc/castle-admin-tls/ca.crt" "admin-tls-key" "/etc/castle-admin-tls/tls.key") -}}
+{{- end -}}
 {{- if .Values.fix.enabled -}}
   {{- $_ = merge $settings (dict "fix-listen" "0.0.0.0:9000" "fix-market-listen" "0.0.0.0:9001") -}}
 {{- end -}}
@@ -125,7 +128,7 @@ volumeMounts:
 
 {{- define "castle.nodeVolumes" -}}
 {{ include "castle.settingsVolume" . }}
-{{ include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) false) }}
+{{ include "castle.secretVolumes" (list . (include "castle.nodeSecrets" .) "node") }}
 {{- if .Values.reserves.enabled }}
 {{ include "castle.reservesVolume" . }}
 {{- end }}

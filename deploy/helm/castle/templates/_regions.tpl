@@ -18,11 +18,6 @@
 {{- with .Values.regions.voters }}voters {{ include "castle.localPositions" $ }} of {{ len . }}{{ end -}}
 {{- end -}}
 
-{{/* (list $ HOST): the admin URL of a voter in another region. */}}
-{{- define "castle.remoteAdminURL" -}}
-{{ ternary "http" "https" (empty (include "castle.https" (first .))) }}://{{ index . 1 }}:7081
-{{- end -}}
-
 {{/* The voters of all regions, as JSON for files/pod.py. */}}
 {{- define "castle.regionVoters" -}}
 {{- $voters := list -}}
@@ -35,7 +30,7 @@
     {{- $_ := set $voter "url" (include "castle.adminURL" (list $ $pod)) -}}
     {{- $_ = set $voter "priority" .priority -}}
   {{- else -}}
-    {{- $_ := set $voter "url" (include "castle.remoteAdminURL" (list $ .host)) -}}
+    {{- $_ := set $voter "url" (printf "https://%s:7081" .host) -}}
   {{- end -}}
   {{- $voters = append $voters $voter -}}
 {{- end -}}

@@ -18,7 +18,9 @@ their file names. `whole` mounts all other keys too.
 {{- with .Values.tls.existingSecret }}
 - {value: tls.existingSecret, secret: {{ quote . }}, files: {tls.crt: tls.crt, tls.key: tls.key}}
 {{- end }}
-{{ include "castle.adminCA" . }}
+{{- if include "castle.https" . }}
+- {value: tls.existingSecret, secret: {{ quote .Values.tls.existingSecret }}, files: {ca.crt: ca.crt}}
+{{- end }}
 {{- with .Values.mail.existingSecret }}
 - {value: mail.existingSecret, secret: {{ quote . }}, files: {password: mail.password}}
 {{- end }}
@@ -36,12 +38,6 @@ their file names. `whole` mounts all other keys too.
 {{- end }}
 {{- end -}}
 
-{{- define "castle.adminCA" -}}
-{{- if include "castle.https" . -}}
-- {value: tls.existingSecret, secret: {{ quote .Values.tls.existingSecret }}, files: {ca.crt: ca.crt}}
-{{- end -}}
-{{- end -}}
-
 {{/* (list $ SECTION VALUES): the secrets of a pod that runs exctl. It gets no cluster secret. */}}
 {{- define "castle.toolSecrets" -}}
 {{- $ := first . -}}
@@ -49,7 +45,6 @@ their file names. `whole` mounts all other keys too.
 - value: existingSecret
   secret: {{ include "castle.clusterSecret" $ }}
   files: {admin.token: admin.token}
-{{ include "castle.adminCA" $ }}
 {{- if $values.caSecret }}
 - {value: {{ index . 1 }}.caSecret, secret: {{ quote $values.caSecret }}, files: {ca.crt: store-ca.crt}}
 {{- end }}
@@ -62,7 +57,6 @@ their file names. `whole` mounts all other keys too.
   secret: {{ (get (first .).Values.connectors $name).existingSecret | quote }}
   files: {token: token{{ range include "castle.connectorKeys" . | splitList " " }}, {{ . }}: {{ . }}{{ end }}}
   connector: {{ quote $name }}
-{{ include "castle.adminCA" (first .) }}
 {{- end -}}
 
 {{/* (list $ NAME): the keys of a connector's Secret besides the token. Each has a setting KEY-file. */}}
@@ -79,20 +73,40 @@ their file names. `whole` mounts all other keys too.
 - value: webhooks.{{ $name }}.existingSecret
   secret: {{ quote $webhook.existingSecret }}
   files: {token: admin.token, secret: secret}
-{{ include "castle.adminCA" (first .) }}
 {{- with $webhook.caSecret }}
 - {value: webhooks.{{ $name }}.caSecret, secret: {{ quote . }}, files: {ca.crt: receiver-ca.crt}}
 {{- end }}
 {{- end -}}
 
-{{/* (list ENTRIES IS_OPTIONAL): the volume with the files of some of the entries above. */}}
-{{- define "castle.secretsVolume" -}}
-{{- $isOptional := index . 1 -}}
+{{/*
+(list $ ENTRIES KIND): the volume with the files of some of the entries above, and that with the certificate by which
+pods verify the admin ports. KIND is "node", "client" or "preflight". A client gets no private key.
+*/}}
+{{- define "castle.secretVolumes" -}}
+{{- $ := first . -}}
+{{- $isOptional := eq (index . 2) "preflight" -}}
+- name: admin-tls
+  secret:
+    {{- if include "castle.https" $ }}
+    secretName: {{ quote $.Values.tls.existingSecret }}
+    items:
+      - {key: ca.crt, path: ca.crt}
+    {{- else }}
+    secretName: {{ include "castle.name" $ }}-admin-tls
+    items:
+      - {key: tls.crt, path: ca.crt}
+      {{- if ne (index . 2) "client" }}
+      - {key: tls.key, path: tls.key, mode: 0440}
+      {{- end }}
+    {{- end }}
+    {{- if $isOptional }}
+    optional: true
+    {{- end }}
 - name: secrets
   projected:
     defaultMode: 0440
     sources:
-      {{- range fromYamlArray (first .) }}
+      {{- range fromYamlArray (index . 1) }}
       - secret:
           name: {{ quote .secret }}
           {{- if $isOptional }}

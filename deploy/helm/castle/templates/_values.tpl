@@ -72,7 +72,9 @@ all
   {{- if not $v.tls.ports }}{{ $_ = set $v.tls "ports" (include "castle.defaultPorts" .) }}{{ end -}}
   {{- if and $v.ingress.enabled $v.ingress.controllerNamespace (not $v.trustedProxies) -}}
     {{- $_ = set $v "trustedProxies" (list "10.0.0.0/8" "172.16.0.0/12" "192.168.0.0/16" "100.64.0.0/10") -}}
-    {{- /* With "Cluster", FIX clients would arrive from a worker's address, which may claim any other. */ -}}
+    {{- /* Only the client port is fenced, so nobody may claim an address on the FIX ports. */ -}}
+    {{- $_ = merge $v.settings (dict "proxy-protocol-ports" "none") -}}
+    {{- /* With "Cluster", all FIX clients would arrive from a worker's address, which counts as a proxy's. */ -}}
     {{- if and $v.fix.enabled (ne $v.fix.service.type "ClusterIP") -}}
       {{- if eq $v.fix.service.externalTrafficPolicy "Cluster" -}}
         {{- fail "fix.service.externalTrafficPolicy is Cluster, so FIX clients would count as trusted proxies; use Local, or set trustedProxies" -}}

@@ -46,7 +46,7 @@ spec:
       volumeMounts: {{- include "castle.mounts" . | nindent 8 }}
   volumes:
     {{- include "castle.settingsVolume" . | nindent 4 }}
-    {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "backup" $backup)) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.toolSecrets" (list . "backup" $backup)) "client") | nindent 4 }}
 {{- end -}}
 
 {{- define "castle.backupService" -}}

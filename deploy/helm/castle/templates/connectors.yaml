@@ -61,7 +61,7 @@ spec:
     {{- end }}
   volumes:
     {{- include "castle.settingsVolume" $ | nindent 4 }}
-    {{- include "castle.secretsVolume" (list (include "castle.connectorSecrets" (list $ $key)) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.connectorSecrets" (list $ $key)) "client") | nindent 4 }}
     {{- if and $backup.enabled $backup.caSecret }}
     - name: store-ca
       secret: {secretName: {{ quote $backup.caSecret }}, items: [{key: ca.crt, path: store-ca.crt}]}

@@ -3,6 +3,7 @@
 {{- $release := include "castle.name" . -}}
 {{- $name := printf "%s-preflight" $release -}}
 {{- $generates := empty .Values.existingSecret -}}
+{{- $generated := include "castle.generatedSecrets" . -}}
 
 {{- $entries := include "castle.nodeSecrets" . | fromYamlArray -}}
 {{- $stores := dict "archive" .Values.archive -}}
@@ -31,6 +32,16 @@
   {{- end -}}
 {{- end -}}
 
+{{/* The names of the Secrets that the hook creates if they are missing, separated by commas. */}}
+{{- define "castle.generatedSecrets" -}}
+{{- $names := list -}}
+{{- if not .Values.existingSecret }}{{ $names = append $names (include "castle.name" .) }}{{ end -}}
+{{- if not (or (include "castle.https" .) .Values.regions.voters) -}}
+  {{- $names = append $names (printf "%s-admin-tls" (include "castle.name" .)) -}}
+{{- end -}}
+{{- join ", " $names -}}
+{{- end -}}
+
 {{/* (list $ APP WEIGHT NAME) */}}
 {{- define "castle.hook" -}}
 name: {{ index . 3 }}
@@ -47,7 +58,7 @@ annotations:
 {{- $references := index . 1 -}}
 {{- with first . -}}
 {{- $name := printf "%s-preflight" (include "castle.name" .) -}}
-{{- $generates := empty .Values.existingSecret -}}
+{{- $generates := ne (include "castle.generatedSecrets" .) "" -}}
 metadata:
   labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
 spec:
@@ -65,7 +76,11 @@ spec:
       envFrom:
         - secretRef: {name: {{ quote . }}, optional: true}
       {{- end }}
-      env: {{- include "castle.nodeEnv" . | nindent 8 }}
+      env:
+        - name: NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
+        {{- include "castle.nodeEnv" . | nindent 8 }}
       resources: {{- toYaml .Values.preflight.resources | nindent 8 }}
       volumeMounts:
         {{- include "castle.mounts" . | nindent 8 }}
@@ -80,7 +95,7 @@ spec:
   volumes:
     - name: settings
       configMap: {name: {{ $name }}, defaultMode: 0555}
-    {{- include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) true) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list . (include "castle.nodeSecrets" .) "preflight") | nindent 4 }}
     # The ConfigMap of the running release.
     - name: live
       configMap: {name: {{ include "castle.name" . }}, optional: true}
@@ -101,7 +116,7 @@ metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 data:
   {{- include "castle.files" . | nindent 2 }}
   preflight.json: {{ dict "references" $references "generatesSecret" $generates "isRolling" (eq .Values.nodes.updateStrategy "RollingUpdate") "branding" .Values.branding.existingConfigMap | toJson | toJson }}
-{{- if $generates }}
+{{- if $generated }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -111,7 +126,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 rules:
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $release }}], verbs: [get, create, patch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $generated }}], verbs: [get, create, patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $release }}-bootstrap], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

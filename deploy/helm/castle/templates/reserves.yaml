@@ -16,10 +16,10 @@ spec:
       resources: {{- toYaml $reserves.resources | nindent 8 }}
       volumeMounts:
         - {name: reserves, mountPath: /var/lib/castle-reserves}
-        - {name: secrets, mountPath: /etc/castle-secrets}
+        {{- include "castle.secretMounts" $ | nindent 8 }}
   volumes:
     {{- include "castle.reservesVolume" . | nindent 4 }}
-    {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "reserves" $reserves)) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.toolSecrets" (list . "reserves" $reserves)) "client") | nindent 4 }}
 {{- end -}}
 
 {{- include "castle.prepare" . -}}

@@ -71,7 +71,7 @@ spec:
       persistentVolumeClaim: {claimName: data-{{ $first }}}
       {{- end }}
     {{- include "castle.settingsVolume" . | nindent 4 }}
-    {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "restore" $restore)) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.toolSecrets" (list . "restore" $restore)) "client") | nindent 4 }}
 {{- end -}}
 
 {{- include "castle.prepare" . -}}

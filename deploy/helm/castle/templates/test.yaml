@@ -24,7 +24,7 @@ spec:
       volumeMounts: {{- include "castle.mounts" . | nindent 8 }}
   volumes:
     {{- include "castle.settingsVolume" . | nindent 4 }}
-    {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "" dict)) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.toolSecrets" (list . "" dict)) "client") | nindent 4 }}
 {{- end -}}
 
 {{- include "castle.prepare" . -}}

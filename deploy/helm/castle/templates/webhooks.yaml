@@ -32,9 +32,9 @@ spec:
         {{- $webhook.resources | default $default | toYaml | nindent 8 }}
       volumeMounts:
         - {name: position, mountPath: /var/lib/castle}
-        - {name: secrets, mountPath: /etc/castle-secrets}
+        {{- include "castle.secretMounts" $ | nindent 8 }}
   volumes:
-    {{- include "castle.secretsVolume" (list (include "castle.webhookSecrets" .) false) | nindent 4 }}
+    {{- include "castle.secretVolumes" (list $ (include "castle.webhookSecrets" .) "client") | nindent 4 }}
 {{- end -}}
 
 {{- include "castle.prepare" . -}}
