@@ -107,6 +107,10 @@ def test_events_go_into_a_topic_in_their_order_with_a_key(tmp_path):
             code, _, error = exctl(
                 cluster, "events", "export", "--to", to, "--kafka-properties", str(properties))
             assert code == 1 and words in error and len(error.splitlines()) == 1, error
+        # With this timeout, librdkafka would drop every message, or not start.
+        properties.write_text("message.timeout.ms = 1\nlinger.ms = 500")
+        cluster.customer("later", BTC=1)
+        assert exctl(cluster, "events", "export", "--to", to, "--kafka-properties", str(properties))[0] == 0
         assert "expected kafka://" in exctl(cluster, "events", "export", "--to", "kafka://x")[2]
 
 

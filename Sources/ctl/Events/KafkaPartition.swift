@@ -56,6 +56,8 @@ final class KafkaPartition {
       [("log_level", "0")] + properties + [
         ("bootstrap.servers", brokers), ("enable.idempotence", "true"),
         ("enable.gapless.guarantee", "true"),
+        // A message that expired before this exporter gives up would leave a gap.
+        ("message.timeout.ms", "300000"),
       ]
     for (name, value) in all
     where library.confSet(settings, name, value, &reason, reason.count) != 0 {
