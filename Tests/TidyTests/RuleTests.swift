@@ -38,7 +38,7 @@ import Testing
       default: if let number = Int(words[0]) { numbers.append(number) }
       }
     }
-    #expect(numbers == Array(1...60))
+    #expect(numbers == Array(1...63))
     #expect(
       violations.isEmpty,
       "\(Self.list) differs from the code:\n\(violations.joined(separator: "\n"))")
