@@ -34,7 +34,7 @@ install_tools() {
     case $part in
       lint) need_linters ;;
       swift) [[ $selection == quick ]] || need_packages valgrind ;;
-      cluster) need_python && need_minio && need_postfix && need_nginx && need_packages litecoind ;;
+      cluster) need_python && need_minio && need_postfix && need_nginx && need_lemonldap && need_packages litecoind ;;
       web) need_python && need_browser && scripts/web-assets.sh ;;
       releases) need_python && need_packages litecoind ;;
       packages) need_python && need_packages binutils patchelf ;;

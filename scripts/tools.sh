@@ -43,6 +43,16 @@ need_nginx() {
   [[ -x $tools/nginx/usr/sbin/nginx ]] || unpack nginx nginx || die "cannot unpack Debian's nginx package; see $tools/nginx.log"
 }
 
+# Unpacks LemonLDAP::NG, of which a test of OpenID Connect starts a private instance (Tests/Cluster/lemonldap.py).
+need_lemonldap() {
+  need_packages lib{apache-session,cache-cache,clone,config-inifiles,html-template,io-string,json,json-xs}-perl \
+    lib{list-moreutils,mouse,net-cidr,plack,regexp-assemble,string-random,text-unidecode,www}-perl \
+    libcrypt-{openssl-bignum,openssl-rsa,openssl-x509,rijndael,urandom}-perl
+  [[ -f $tools/lemonldap/usr/share/lemonldap-ng/portal/htdocs/index.psgi ]] ||
+    unpack lemonldap liblemonldap-ng-{common,handler,portal}-perl ||
+    die "cannot unpack Debian's LemonLDAP::NG packages; see $tools/lemonldap.log"
+}
+
 # Installs Chromium and the JavaScript checkers for the tests of the web pages.
 need_browser() {
   need_packages chromium-headless-shell eslint nodejs node-typescript

@@ -1,4 +1,4 @@
-"""Login through OpenID Connect on real nodes, against an independent provider and one that misbehaves."""
+"""Login through OpenID Connect on real nodes, against independent providers and one that misbehaves."""
 
 import concurrent.futures
 import signal
@@ -8,6 +8,7 @@ import urllib.parse
 import pytest
 from browser import PASSWORD, Browser, customer, totp
 from castle import BUILD, Cluster, until
+from lemonldap import LemonLDAP
 from mail_server import Mailbox
 from providers import CLIENT, Independent, Key, Scripted, fields, flags
 from test_secret import new_secret, reseal, restart
@@ -90,6 +91,36 @@ def test_an_independent_provider_signs_up_and_logs_in_across_nodes_failover_and_
             assert cluster.kill(0, signal.SIGTERM) == 0
             files = [path for path in (cluster.folder / "node1").rglob("*") if path.is_file()]
             assert files and not [path for path in files if b"subject-4711" in path.read_bytes()]
+
+
+def test_an_old_session_at_lemonldap_does_not_replace_the_password(tmp_path):
+    with LemonLDAP(tmp_path, SITE) as provider:
+        cluster = Cluster(nodes=1)
+        cluster.extra += flags(provider.issuer, cluster.folder, SITE, provider.client)
+        with cluster:
+            set_policy(cluster, "open")
+            browser, first_password = Browser(cluster), {"new": PASSWORD}
+            account = verified(browser, provider, "dwho").send("POST", "openid/signup")["account"]
+            assert browser.send("GET", "me")["login"] == "dwho@badwolf.org"
+
+            def log_in_again(**changes):
+                browser.send("POST", "logout")
+                assert verified(browser, provider, "dwho", **changes).send("POST", "openid/login")["account"] == account
+
+            log_in_again()
+            assert provider.passwords_entered == 1
+
+            provider.age_session(3600)
+            # Whoever holds the browser can remove max_age from the URL, so Castle must also check auth_time.
+            log_in_again(max_age=None)
+            assert provider.passwords_entered == 1
+            assert browser.refusal("POST", "password", first_password) == "unconfirmed"
+            assert browser.refusal("POST", "factor", {}) == "unconfirmed"
+
+            log_in_again()
+            assert provider.passwords_entered == 2
+            browser.send("POST", "password", first_password)
+            assert Browser(cluster).login("dwho@badwolf.org")["account"] == account
 
 
 @pytest.mark.parametrize("key", [0, 1, 2], ids=["RS256", "PS256", "ES256"])
