@@ -86,6 +86,10 @@ final class SMTPTransfer {
     if let login = server.login {
       _ = castle_curl_set_string(handle, CURLOPT_USERNAME, login.user)
       _ = castle_curl_set_string(handle, CURLOPT_PASSWORD, login.password)
+      // For a user name with a domain, libcurl would choose GSSAPI, which needs a Kerberos ticket.
+      _ = castle_curl_set_string(
+        handle, CURLOPT_LOGIN_OPTIONS,
+        "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM")
     }
     _ = castle_curl_set_long(handle, CURLOPT_UPLOAD, 1)
     _ = castle_curl_set_long(handle, CURLOPT_NOSIGNAL, 1)

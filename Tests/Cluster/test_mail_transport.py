@@ -13,6 +13,7 @@ from test_exctl import DONE, exctl, refused
 from test_mail import flags
 from test_tls import Issuer
 
+USER = "venue@castle.example"
 PASSWORD = "a mail password"
 TEST = ("mail", "test", "ops@example.com")
 
@@ -29,7 +30,7 @@ def tls(folder):
 def submission(context, password=PASSWORD):
     """The options of a server that offers AUTH only after STARTTLS."""
     def check(server, session, envelope, mechanism, login):
-        return AuthResult(success=(login.login, login.password) == (b"venue", password.encode()), handled=False)
+        return AuthResult(success=(login.login, login.password) == (USER.encode(), password.encode()), handled=False)
 
     return {"tls_context": context, "authenticator": check}
 
@@ -39,7 +40,7 @@ def node(folder, *more):
     (folder / "password").write_text(PASSWORD)
     (folder / "password").chmod(0o600)
     port = free_ports(1)[0]
-    login = ["--mail-user", "venue", "--mail-password-file", str(folder / "password")]
+    login = ["--mail-user", USER, "--mail-password-file", str(folder / "password")]
     with Cluster(nodes=1, extra=[*flags(port), *login, *more]) as cluster:
         yield cluster, port
 
@@ -57,6 +58,16 @@ def test_a_local_relay_gets_starttls_and_a_login_whatever_its_certificate(local,
         code, out, err = exctl(cluster, *TEST)
         assert code == DONE and "Warning" not in out, err
         assert mailbox.sessions == [("castle.example", True, True)]
+
+
+def test_a_server_that_also_offers_kerberos_gets_the_password(local, tmp_path):
+    class Kerberized(Mailbox):
+        async def auth_GSSAPI(self, server, arguments):
+            return AuthResult(success=False, handled=False)
+
+    cluster, port = local
+    with Kerberized(port, **submission(tls(tmp_path)[1])) as mailbox:
+        assert exctl(cluster, *TEST)[0] == DONE and mailbox.sessions == [("castle.example", True, True)]
 
 
 @pytest.mark.parametrize("options", [{}, {"tls_context": ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)}],
