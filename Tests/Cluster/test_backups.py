@@ -431,6 +431,7 @@ def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
             "snapshot", "restore", backup, "--data-dir", tmp_path / f"node{len(erased)}", "--id", 9,
             "--to-index", index, "--erased", listed, "-o", "json")
         assert code == DONE and sorted(json.loads(out)["erased"]) == erased, out + err
+        assert ("lists no user" in err) == (text == ""), err
     # Account ids start above those of these users.
     listed.write_text("2\r4\r", encoding="utf-8-sig")
     arguments = ("snapshot", "restore", backup, "--data-dir", tmp_path / "node9", "--id", 9, "--erased", listed)

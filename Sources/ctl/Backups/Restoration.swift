@@ -201,7 +201,11 @@ struct Restoration {
 
   /// A warning if erased users may be present again.
   var warning: String? {
-    erasureGap.map {
+    // A failed export leaves an empty file.
+    if erasureGap == nil, erased?.users.isEmpty == true {
+      return "the file of --erased lists no user; if its export failed, repeat that and the restore"
+    }
+    return erasureGap.map {
       """
       users who were erased later are present again unless --erased lists them (\($0)); check \
       this before you start the node
