@@ -66,8 +66,9 @@ PAGE = {
 # Signed routes whose responses have more keys than their OpenAPI description, with their parameters.
 SIGNED = {
     **{f"/sapi/v1/{path}": {} for path in (
-        "account/apiRestrictions", "sub-account/list", "sub-account/universalTransfer", "fiat/orders",
-        "convert/tradeFlow", "asset/dribblet", "asset/assetDividend")},
+        "account/apiRestrictions", "sub-account/list", "sub-account/universalTransfer", "convert/tradeFlow",
+        "asset/dribblet", "asset/assetDividend")},
+    "/sapi/v1/fiat/orders": {"transactionType": 0},
     "/sapi/v3/sub-account/assets": {"email": "branch"}}
 
 # Subcommands whose JSON is not simply a response of the admin API.

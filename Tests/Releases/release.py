@@ -77,6 +77,8 @@ def repair(expected, change):
             expected["accounting"][change["report"]][int(number)] = line
     elif "removedKeys" in change:
         expected.update(without_keys(expected, change["removedKeys"]))
+    elif "record" in change:
+        expected["trail"][change["record"] - expected["trail"][0]["number"]] |= change["fields"]
     elif "answered" in change:
         outcome, = (one for one in expected["outcomes"] if one["answer"] == change["answered"])
         outcome["answer"] = change["answer"]
@@ -84,12 +86,15 @@ def repair(expected, change):
         digest = expected["events"][change["event"]]
         digest.update(keys=[key for key in digest["keys"] if key not in change["without"]], sha256=change["sha256"])
     else:
-        request_keys = {key: value for key, value in change.items() if key not in ("why", "answer")}
+        request_keys = {key: value for key, value in change.items() if key not in ("why", "answer", "item")}
         questions = [
             q for recorded in (expected, expected.get("recent", {}))
             for kind in ("answers", "operator", "pages", "admin") for q in recorded.get(kind, [])]
         question, = (q for q in questions if request_keys.items() <= q.items())
-        question["answer"] = change["answer"]
+        if "item" in change:
+            question["answer"][change["item"]] |= change["answer"]
+        else:
+            question["answer"] = change["answer"]
 
 
 def read_expected(source):
