@@ -6,7 +6,7 @@ import json
 import threading
 
 import pytest
-from castle import Cluster, exchange
+from castle import OPEN, Cluster, exchange
 from money import COLD, open_money
 from people import Clock
 from test_exctl import DONE, exctl, ok, refused
@@ -102,3 +102,14 @@ def test_a_claimed_withdrawal_is_not_paid_by_hand_as_well(cluster):
     assert exctl(cluster, "withdrawal", "sent", "claimed")[1] == "claimed is sent\n"
     assert (connector("claim"), connector("sent", txId="aa")) == (409, 409)
     cluster.check_hashes()
+
+
+def test_an_operators_request_needs_the_tag_and_the_list_shows_it(cluster):
+    terms = {"asset": "BTC", "network": "TAGGED", "needsTag": True, "tagPattern": "[0-9]+", "confirmations": 1}
+    cluster.admin("POST", "/admin/v1/networks", terms | OPEN | {"withdrawals": True})
+    words = "withdrawal", "request", "vault", "BTC", "1", "--address", COLD, "--id", "tagged", "--network"
+    assert "must be a network of BTC" in refused(cluster, *words, "TAGED")
+    assert "--tag" in refused(cluster, *words, "TAGGED")
+    assert "[0-9]+" in refused(cluster, *words, "TAGGED", "--tag", "abc")
+    ok(cluster, *words, "TAGGED", "--tag", "12")
+    assert "NETWORK TAGGED  TAG 12" in exctl(cluster, "withdrawal", "list", "--network", "TAGGED")[1]

@@ -81,7 +81,7 @@ class Operator(threading.Thread):
         self.ask("deposits", account="vault", asset="USDT", amount="10", id=f"in-{day}")
         self.ask("transfers", **{"from": "vault"}, to="petty", asset="USDT", amount="1", id=f"over-{day}")
         self.ask("withdrawals/request", account="vault", asset="USDT", amount="5", fee="0.5",
-                 address=f"address-{day}", network="test", id=f"out-{day}")
+                 address=f"address-{day}", id=f"out-{day}")
         for verb in ENDS[day % len(ENDS)]:
             self.ask(f"withdrawals/{verb}", id=f"out-{day}", note=f"{verb}-{day}")
 

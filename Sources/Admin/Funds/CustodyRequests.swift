@@ -104,7 +104,9 @@ extension Network {
   func require(address: String, tag: String) throws(AdminFailure) {
     try requireFormat(address)
     do throws(FundsRejection) { try check(address: address, tag: tag) } catch {
-      throw AdminFailure(400, error.error.message)
+      let remedy =
+        tagPattern.isEmpty ? "" : " On \(name), the tag (--tag) has the form \(tagPattern)"
+      throw AdminFailure(400, error.error.message + remedy)
     }
   }
 

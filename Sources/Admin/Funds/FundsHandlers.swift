@@ -167,8 +167,9 @@ struct FundsHandlers: AdminHandlers {
     throws -> String?
   {
     guard let network = model.catalog.network(asset.id, request.network) else {
-      // Where connectors pay the asset, none of them would take this withdrawal. Elsewhere the name is only a label.
-      return try model.wallets(of: asset.id).map(\.network).min().map {
+      // A mistyped name would skip the checks. Only for an asset without networks is the name a mere label.
+      let known = model.catalog.networks.first { $0.asset == asset.id }?.name
+      return try (known ?? model.wallets(of: asset.id).map(\.network).min()).map {
         "network must be a network of \(asset.name), such as \($0), not '\(request.network)'; omit it to pay by hand"
       }
     }

@@ -164,6 +164,9 @@ struct WithdrawalCommand: ParsableCommand {
           } else if isUnpaid, item["network"]?.text == "" {
             marks.append("PAY BY HAND")
           }
+          for name in ["network", "tag"] where item[name]?.text?.isEmpty == false {
+            marks.append("\(name.uppercased()) \(item.cell(name))")
+          }
           if item["holder"] != nil { marks.append("HOLDER \(item.cell("holder"))") }
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",

@@ -60,8 +60,6 @@ import Wire
   private var balance: String? { field(admin.get("accounts/alice"), "balances", "0", "free") }
 
   @Test func `a withdrawal without a network is paid by hand, and no connector gets it`() {
-    let wallet = "'asset':'BTC','network':'BTC','wallet':'hot','amount':'5'"
-    #expect(post("custody/holdings", wallet, as: hot).status == 200)
     let terms = "'account':'alice','asset':'BTC','amount':'1','address':'there','id':'w1'"
     #expect(post("withdrawals/request", "\(terms),'network':'BCT'").status == 400)
     #expect(post("withdrawals/request", terms).status == 200)
