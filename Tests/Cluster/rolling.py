@@ -66,8 +66,9 @@ class Fleet:
         """Waits until the raise waits for exactly these things, and checks that it has not happened."""
         def is_shown():
             pending = self.pending()
-            assert pending, "the version was raised"
-            return (
+            # A node that has just started shows no raise before its first status report.
+            assert pending or set(self.versions()) == {MINIMUM}, "the version was raised"
+            return pending and (
                 pending["secondsLeft"] in seconds_left and len(pending["waitsFor"]) == len(obstacles)
                 and all(text.startswith(words) for words, text in zip(obstacles, pending["waitsFor"], strict=True)))
 

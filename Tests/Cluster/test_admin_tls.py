@@ -64,9 +64,9 @@ def get(cluster, path, ca=None, token=None):
         return link.getresponse().status
 
 
-def tool(cluster, url, *arguments):
+def tool(cluster, url, *arguments, command="asset list"):
     return subprocess.Popen(
-        [BUILD / "exctl", "asset", "list", "--admin-urls", url, *arguments], text=True, stdout=subprocess.PIPE,
+        [BUILD / "exctl", *command.split(), "--admin-urls", url, *arguments], text=True, stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         env={"PATH": os.environ["PATH"], "CASTLE_ADMIN_TOKEN_FILE": cluster.folder / "admin.token"})
 
@@ -106,10 +106,13 @@ def test_the_raise_waits_for_a_client_without_tls():
         assert get(cluster, "/admin/v1/assets", token="x" * 32) == 401
         fleet.wait_for(seconds_left=range(1, 601))
         assert "USDT" in tool(cluster, f"http://{REMOTE}:{cluster.admin_ports[0]}").communicate(timeout=60)[0]
+        raising = tool(cluster, f"http://{REMOTE}:{cluster.admin_ports[0]}", command=f"settings behaviour {NEWEST}")
+        assert "would lock out this client" in raising.communicate(timeout=60)[0]
         fleet.add_run_time(3600)
         fleet.wait_for("a client that uses the admin API without TLS")
         assert f"the client at {REMOTE} uses the admin API without TLS" in cluster.log(0)
         assert get(cluster, "/admin/v1/assets", pem) == 200
+        assert "has used the admin API of node 1 without TLS" in exctl(cluster, "checklist")[1]
         fleet.add_run_time(600)
         fleet.wait_for("a client that uses the admin API without TLS")
         fleet.add_run_time(DAY)

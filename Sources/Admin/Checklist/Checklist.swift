@@ -34,6 +34,8 @@ struct Checklist {
   private static let restoreTestDays: Int64 = 90
 
   private(set) var items: [Item] = []
+  /// The topics that depend on the settings of a node that could not be checked.
+  private var unchecked: [Topic] = []
   let time: Int64
 
   init(_ status: NodeStatus, _ model: ReadModel, mailFailure: String?, at time: Int64) throws {
@@ -48,6 +50,7 @@ struct Checklist {
       add(
         .danger, .nodes, "The settings of \(nodes) could not be checked.",
         "Start each node. See `exctl status`.")
+      unchecked = [.tls, .proxies, .mail]
     }
     if status.replica.members.count(where: { $0.standing == .voter }) < 3 {
       add(
@@ -61,6 +64,15 @@ struct Checklist {
         add(gap, on: nodes)
       }
     }
+    if model.catalog.behaviour < Behaviour.adminTLS,
+      let nodes = Self.name(
+        reports.filter { $0.value.release.wait(for: .plainClient) > 0 }.map(\.key))
+    {
+      add(
+        .warning, .tls,
+        "Within the last day, a client has used the admin API of \(nodes) without TLS.",
+        "Give it an https URL, and replace its token. The node's log has its address.")
+    }
     if let mailFailure {
       add(
         .danger, .mail, "The mail server cannot be used: \(mailFailure).",
@@ -72,6 +84,12 @@ struct Checklist {
     try checkFunds(model)
     checkQuotes(model)
     try checkTrial(model)
+  }
+
+  var doneTopics: [Topic] {
+    Topic.allCases.filter { topic in
+      !unchecked.contains(topic) && !items.contains { $0.topic == topic }
+    }
   }
 
   mutating func add(_ severity: Severity, _ topic: Topic, _ problem: String, _ remedy: String) {

@@ -18,19 +18,15 @@ struct ChecklistHandlers: AdminHandlers {
 
   private func respond(mailFailure: String?) -> Action {
     .reading { model in
-      let items = try Checklist(context.status, model, mailFailure: mailFailure, at: context.time)
-        .items
+      let checklist = try Checklist(
+        context.status, model, mailFailure: mailFailure, at: context.time)
+      let items = checklist.items
       return AdminResponse.list(
         "items", items, at: model.appliedIndex,
         rest: { w in
           w.field("safe", !items.contains { $0.severity == .danger })
           w.key("done")
-          w.array { w in
-            for topic in Checklist.Topic.allCases
-            where !items.contains(where: { $0.topic == topic }) {
-              w.string(topic.rawValue)
-            }
-          }
+          w.array { w in for topic in checklist.doneTopics { w.string(topic.rawValue) } }
         }
       ) { item, w in
         w.field("topic", item.topic.rawValue)

@@ -64,7 +64,7 @@ extension AdminAPI {
     AdminResponse.error(
       AdminFailure(
         403,
-        "the admin port serves other machines only with TLS; use an https URL, and set admin-tls-certificate on the node",
+        "the admin port serves other machines only with TLS; use an https URL, and set admin-tls-certificate if the node has no certificate",
         code: "tls"))
   }
 }

@@ -25,13 +25,13 @@ public struct PendingRaise: Sendable {
 
   public var isDue: Bool { secondsLeft == 0 && obstacles.isEmpty }
 
-  /// Returns `nil` unless the node serves at a version below its newest.
+  /// Returns `nil` unless the node serves at a version below its newest, and has made its first report.
   public init?(_ status: NodeStatus) {
     guard (Behaviour.minimum..<status.newestBehaviour).contains(status.replica.behaviour),
-      !status.replica.members.isEmpty
+      !status.replica.members.isEmpty, let own = status.statusReport[status.replica.id]
     else { return nil }
     version = status.newestBehaviour
-    waited = status.statusReport[status.replica.id]?.statusReport.release.runTime ?? 0
+    waited = own.statusReport.release.runTime
     let members = status.replica.members.sorted { $0.member.id < $1.member.id }
     for member in members { consider(member, status) }
     let records = members.compactMap { member in

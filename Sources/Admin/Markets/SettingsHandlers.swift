@@ -52,6 +52,14 @@ struct SettingsHandlers: AdminHandlers {
     let level = try context.readBody { fields throws(AdminFailure) in
       try fields.integer("level", in: 1...Int64(UInt32.max))
     }
+    guard !context.request.isExposed || level < Behaviour.adminTLS else {
+      throw .failure(
+        AdminFailure(
+          409,
+          "behaviour version \(level) would lock out this client, which comes from another machine without TLS; "
+            + "set admin-tls-certificate on the nodes, and give all clients https URLs first",
+          code: "tls"))
+    }
     return context.write(.setBehaviour(SetBehaviour(version: UInt32(level)))) { _, w in
       w.field("level", level)
     }

@@ -138,9 +138,9 @@ struct SettingsCommand: ParsableCommand {
         "Show or raise the behaviour version. It cannot be lowered.",
       discussion: """
         The cluster raises the version by itself, 24 hours after the last voter was upgraded. This \
-        command raises it sooner. That ends the rollback, and stops backups and connectors of earlier \
-        releases. It first checks that every node in --admin-urls supports the version. The leader \
-        also rejects the change if a member has not reported support for it.
+        command raises it sooner. That ends the rollback, and stops the backups, connectors and other \
+        clients that 'exctl status' names. It first checks that every node in --admin-urls supports the \
+        version. The leader also rejects the change if a member has not reported support for it.
         """)
     @Argument(help: "The new version. Omit it to show the current one.") var version: UInt32?
     @Flag(help: "Skip the check of the nodes in --admin-urls.") var force = false

@@ -36,6 +36,7 @@ import Testing
     #expect(Self.raise()?.isDue == true)
     #expect(Self.raise { $0.replica.behaviour = Behaviour.newest } == nil)
     #expect(Self.raise { $0.replica.behaviour = Behaviour.minimum - 1 } == nil)
+    #expect(Self.raise { $0.statusReport[NodeID(1)] = nil } == nil)
     let early = Self.raise { $0.statusReport[NodeID(3)]?.statusReport.release.runTime -= 1 }
     #expect(early?.isDue == false && early?.secondsLeft == 1)
     for id in [NodeID(4), Self.reader] {
