@@ -76,7 +76,9 @@ extension Checklist {
             : " From behaviour version \(Behaviour.requiredLimits), a missing limit allows nothing."),
         remedy(
           missing.map { $0 == "addressFormat" ? "\($0)=KINDS" : "\($0)=AMOUNT" }.joined(
-            separator: " ")))
+            separator: " "))
+          + (missing.contains("addressFormat")
+            ? " If no kind fits, set addressPattern instead." : ""))
     }
     if network.takesDeposits, network.creditMax > 0, network.depositMin > network.creditMax {
       add(

@@ -69,7 +69,7 @@ struct NetworkHandlers: AdminHandlers {
     let names = missing.map { $0 == "addressFormat" ? "addressFormat or addressPattern" : $0 }
     throw AdminFailure(
       400,
-      "\(new.name) cannot be open without these terms: \(names.joined(separator: ", ")); set them too",
+      "\(new.name) cannot be open without these terms: \(names.joined(separator: ", ")); set them too. A limit of 0 counts as missing",
       code: "terms")
   }
 

@@ -154,7 +154,8 @@ struct NodeSettings {
   /// The flaw of a cluster that already depends on its secret, with the remedy.
   var secretFault: String? {
     secretFlaw.map {
-      "\($0); rotate the cluster secret with next-secret-file and 'exctl key reseal'"
+      "\($0); leave the secret in use as it is, and rotate it: set next-secret-file, run 'exctl key reseal', "
+        + "and then name the new file in cluster-secret-file"
     }
   }
 

@@ -154,7 +154,7 @@ struct KeyCommand: ParsableCommand {
         response["moved"]?.integer == 0
           ? "Nothing changed. If you are rotating the secret, check that this is the new one and "
             + "that every node has --next-secret-file before you remove the old one."
-          : "Keep this secret. The cluster no longer needs any other.")
+          : "Keep this secret. Only the earlier backups still need the old one.")
       if !list("lostKeys").isEmpty {
         lines.append("Neither secret decrypts the API keys numbered \(list("lostKeys")).")
       }
