@@ -177,7 +177,8 @@ def test_a_delegated_deposit_or_hot_address_does_not_block_an_evacuation(custody
     custody.deposit("anna", 4)
     custody.deposit(custody.account("bert"), 1000)
     custody.settle()
-    key = next(one for one in (custody.key(account), custody.key(0, 1)) if one.address != custody.addresses["bert"])
+    wanted = custody.hot if account else custody.addresses["anna"]
+    key = next(one for one in (custody.key(account), custody.key(0, 1)) if one.address == wanted)
     nonce = custody.node.wallet(key).nonce()
     signed = key.sign_authorization({"chainId": 1337, "address": custody.node.token, "nonce": nonce})
     custody.node.world.send(custody.cold, authorizationList=[signed], gas=500_000)
