@@ -14,7 +14,7 @@ suite chain .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/tes
 suite ethereum .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_ethereum*.py
 # The gas tests always use this schedule.
 CASTLE_GAS=amsterdam suite amsterdam .venv/bin/python3 -m pytest "${pytest_options[@]}" \
-  --deselect Tests/Cluster/test_ethereum_gas.py Tests/Cluster/test_ethereum*.py
+  --deselect Cluster/test_ethereum_gas.py Tests/Cluster/test_ethereum*.py
 suite restores .venv/bin/python3 -m pytest "${pytest_options[@]}" \
   Tests/Cluster/test_{restore_holds,successor,venue_model}.py
 if command -v bitcoind >/dev/null; then
