@@ -53,7 +53,8 @@ struct RunCommand: ParsableCommand {
   private func takeOver(_ settings: any ChainSettings, _ lease: Lease) throws -> Lease {
     let connector = try settings.makeConnector(withArchive: true)
     connector.castle.lease = lease
-    connector.castle.lease.isTakeover = true
+    // Opening the journal can outlast a renewal, which would otherwise pause this takeover again.
+    (connector.castle.lease.isTakeover, connector.castle.lease.isReconciling) = (true, true)
     do {
       try connector.inheritStop(destination: settings.coldAddress ?? "")
       try connector.reconcile(Resolutions())
