@@ -161,7 +161,7 @@ struct BankTransferTests {
       try venue.send(.moveWithdrawal(cancel), as: ApprovalVenue.customer).rejection
         == .withdrawalStateRefused)
     let locked = venue.world.balance(0, World.base).locked
-    // The lock has taken the approval away, because an intruder may have asked for the payment.
+    // Locking the account revokes the approval, because an intruder may have requested the withdrawal.
     #expect((venue.world.run(ApprovalVenue.move("w", .failed)).rejection != nil) == isLocked)
     if isLocked { #expect(venue.world.run(ApprovalVenue.move("w", .rejected)).rejection == nil) }
     #expect(venue.world.balance(0, World.base).locked == locked - 50)

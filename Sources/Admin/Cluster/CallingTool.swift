@@ -50,7 +50,7 @@ extension ReleaseRecord.Tool {
   /// The name of the binary.
   var program: String { self == .backup ? "exctl" : "excustody" }
 
-  /// What an outdated client of this kind is called and does, and the remedy.
+  /// The parts of a message about an outdated client of this kind.
   public var shortcoming: (client: String, problem: String, remedy: String) {
     self == .plainClient
       ? ("client", "uses the admin API without TLS", "give it an https URL")

@@ -55,7 +55,7 @@ extension Endpoint {
     }
   }
 
-  /// Whether the endpoint makes a withdrawal or a transfer. Nobody needs two equal ones in a millisecond.
+  /// Whether the endpoint makes a withdrawal or a transfer. Identical signed bytes then always count as a retry.
   var movesFunds: Bool {
     self == .withdraw || self == .subAccountTransfer || self == .transferToMain
   }

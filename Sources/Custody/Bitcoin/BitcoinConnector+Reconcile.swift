@@ -94,7 +94,7 @@ extension BitcoinConnector {
     }
   }
 
-  /// Reports the transactions of claimed withdrawals that were broadcast, so that nobody can refund or release them.
+  /// Marks claimed withdrawals as sent if their transactions were broadcast, to prevent a refund or a second payment.
   private func reportBroadcast() throws {
     for withdrawal in try castle.workList().map(respelled) where withdrawal.state == .sending {
       guard let payment = journal.state.payments[withdrawal.id],

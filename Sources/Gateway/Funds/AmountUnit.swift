@@ -1,4 +1,4 @@
-// AmountUnit: what parsing a typed amount needs to know about its asset.
+// AmountUnit: the properties of an asset that determine how its amounts are parsed.
 //
 // Not here: parsing (PastedText).
 

@@ -19,7 +19,7 @@ public struct TrustedProxies: Equatable, Sendable {
     case noHeader, noProtocol, unstatedProtocol
   }
 
-  /// What the proxies say about the sender of a request.
+  /// A request's client address, as forwarded by trusted proxies.
   public struct Origin: Sendable {
     public var client: ClientAddress
     /// The proxies on whose word `client` rests.

@@ -106,8 +106,8 @@ final class AdminService: HTTPService {
     }
   }
 
-  /// Returns the error for a request that has come from another machine without TLS, or `nil` if it is served. That
-  /// includes the console's pages, so that nobody types a password into them.
+  /// Returns the error for a request that has come from another machine without TLS, or `nil` if it is served.
+  /// The console's pages are rejected too, because their login form would send a password in clear.
   @Sendable func refusal(ofExposed path: String) -> Response? {
     // A node without a state has the first version, and may belong to a new cluster.
     let isUpgrading = (Behaviour.first + 1..<Behaviour.adminTLS).contains(

@@ -257,8 +257,8 @@ public enum Behaviour {
   /// A network without `creditMax` holds every deposit, and one without `networkFeeMax` takes no fee from a connector.
   @inlinable public static var requiredLimits: UInt32 { 24 }
 
-  /// Operators' withdrawals can have a tag, and their assignments are ordinary deposits. They cannot refund what a
-  /// connector has sent, and nobody else can cancel what they may have paid by hand.
+  /// Operators' withdrawals can have a tag, and assigned deposits follow the network's terms. Refunding a withdrawal
+  /// that a connector has sent needs its finding. Only an operator can cancel an approved manual payment.
   @inlinable public static var checkedOperators: UInt32 { 24 }
 
   /// The admin API takes no request from another machine without TLS.
