@@ -12,9 +12,12 @@ DAY = 86400
 
 
 class Certificate:
-    """A certificate for 127.0.0.1 with its key. It is self-signed without an issuer; `begins` and `ends` are days."""
+    """A certificate for `address` with its key. It is self-signed without an issuer; `begins` and `ends` are days."""
 
-    def __init__(self, name, issuer=None, *, ca=False, begins=-30, ends=90, key=None, signer=None, extensions=()):
+    def __init__(
+        self, name, issuer=None, *, ca=False, begins=-30, ends=90, key=None, signer=None, extensions=(),
+        address="127.0.0.1",
+    ):
         self.key = key or ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
         issuer, now = issuer or self, datetime.datetime.now(datetime.UTC)
@@ -24,7 +27,7 @@ class Certificate:
         if ca is not None:
             draft = draft.add_extension(x509.BasicConstraints(ca, None), True)
         for extension in [
-            x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]),
+            x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(address))]),
             x509.SubjectKeyIdentifier.from_public_key(self.key.public_key()),
             x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer.key.public_key()), *extensions,
         ]:

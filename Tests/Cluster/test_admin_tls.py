@@ -13,6 +13,7 @@ import pytest
 
 import castle
 from castle import BUILD, Cluster
+from certificates import Certificate, install
 from rolling import DAY, NEWEST, Fleet
 from test_exctl import exctl
 
@@ -41,11 +42,8 @@ def own_network(monkeypatch):
 
 def expose(cluster):
     """Makes the admin ports listen on all addresses, with a certificate. Returns its file."""
-    pem, key, arguments = cluster.folder / "admin.pem", cluster.folder / "admin.key", cluster.arguments
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "3650",
-         "-subj", "/CN=node", "-addext", f"subjectAltName=IP:{REMOTE}", "-addext", "basicConstraints=critical,CA:FALSE",
-         "-keyout", key, "-out", pem], check=True, capture_output=True)
+    install(cluster.folder, [Certificate("node", address=REMOTE)])
+    pem, key, arguments = cluster.folder / "tls.pem", cluster.folder / "tls.key", cluster.arguments
     cluster.genesis = cluster.folder / "genesis.json"
     cluster.genesis.write_bytes(subprocess.check_output([BUILD / "exctl", "genesis"]))
     cluster.arguments = lambda node, **changes: arguments(node, **changes, **{

@@ -109,7 +109,7 @@ def test_an_operators_request_needs_the_tag_and_the_list_shows_it(cluster):
     cluster.admin("POST", "/admin/v1/networks", terms | OPEN | {"withdrawals": True})
     words = "withdrawal", "request", "vault", "BTC", "1", "--address", COLD, "--id", "tagged", "--network"
     assert "must be a network of BTC" in refused(cluster, *words, "TAGED")
-    assert "--tag" in refused(cluster, *words, "TAGGED")
+    assert "require a tag. On TAGGED, the tag (--tag)" in refused(cluster, *words, "TAGGED")
     assert "[0-9]+" in refused(cluster, *words, "TAGGED", "--tag", "abc")
     ok(cluster, *words, "TAGGED", "--tag", "12")
     assert "NETWORK TAGGED  TAG 12" in exctl(cluster, "withdrawal", "list", "--network", "TAGGED")[1]

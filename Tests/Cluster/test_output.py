@@ -8,7 +8,6 @@ import re
 import signal
 import socket
 import ssl
-import subprocess
 import time
 
 import pytest
@@ -16,6 +15,7 @@ import pytest
 import crowd
 from background import MemoryWatch
 from castle import Cluster, Customer, Worker, exchange, until
+from certificates import Certificate, install
 from costly_streams import REPORTS, Hoarder, narrow_link, subscribe
 from fix import FIXCluster, Key, Session
 from raw_socket import RawSocket, frame, signed
@@ -132,12 +132,8 @@ def list_many_markets(cluster):
 
 
 def use_tls(cluster, folder):
-    certificate, key = folder / "node.pem", folder / "node.key"
-    subprocess.run([
-        "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-        "-subj", "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate,
-    ], check=True, capture_output=True)
-    key.chmod(0o600)
+    install(folder, [Certificate("node")])
+    certificate, key = folder / "tls.pem", folder / "tls.key"
     cluster.extra += [f"--tls-certificate={certificate}", f"--tls-key={key}"]
     cluster.tls = ssl.create_default_context(cafile=certificate)
 
