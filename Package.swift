@@ -111,6 +111,8 @@ let package = Package(
       name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
     .systemLibrary(
       name: "CSecp256k1", pkgConfig: "libsecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
+    .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+    .systemLibrary(name: "CCSV", providers: [.apt(["libcsv-dev"])]),
     .target(name: "CMatch"),
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
@@ -135,7 +137,9 @@ let package = Package(
     module("BinanceAPI", ["Gateway", "Reserves", "Market", "Schema", "Support", "Wire"]),
     module("FIX", ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire"]),
     module("CustomerAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
-    module("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
+    module("Banking", ["Gateway", "Schema", "Support", "Wire", "CExpat", "CCSV"]),
+    module(
+      "Admin", ["Banking", "Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
     module(
       "Simulator", ["Replica", "Storage", "Disk", "Raft", "Engine", "Schema", "Wire"],
       singleThreaded),
@@ -180,6 +184,7 @@ let package = Package(
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
     tests("Disk", ["Disk", "Support", "Wire", "TestSupport"]),
     tests("Storage", ["Storage", "Disk", "Raft", "Wire", "TestSupport", "DiskSupport"]),
+    tests("Banking", ["Banking", "Gateway", "Schema", "Support", "Wire", "TestSupport"]),
     tests("Remote", ["Remote", "Support", "Wire"]),
     tests(
       "Gateway",

@@ -42,14 +42,14 @@ link() {
 link_sockets() {
   local node=Sources/Node release=.build/release map
   for map in "$release"/*.build/module.modulemap \
-    Sources/{CLinux/include,COpenSSL,CArgon2,CQR,CPCRE2,CRocksDB}/module.modulemap \
+    Sources/{CLinux/include,COpenSSL,CArgon2,CQR,CPCRE2,CRocksDB,CExpat,CCSV}/module.modulemap \
     .build/checkouts/{swift-atomics/Sources/_AtomicsShims,swift-nio/Sources/CNIOWindows}/include/module.modulemap; do
     flags+=(-Xcc "-fmodule-map-file=$map")
   done
   flags+=(-I "$release/Modules")
   mapfile -t objects < <(tr -d "'" <"$release/exnode.product/Objects.LinkFileList" | grep -v /exnode.build/)
   link Tests/Fuzz/SocketFuzz.swift "$node"/Server/HTTP/{HTTPHeadCheck,RequestDecoder}.swift \
-    "$node"/Server/Peers/{PeerFrames,PeerHandshake,PeerIntroduction}.swift -lrocksdb -llz4
+    "$node"/Server/Peers/{PeerFrames,PeerHandshake,PeerIntroduction}.swift -lrocksdb -llz4 -lexpat -lcsv
 }
 
 # The runs of the kept log of the engine's tests, so that it knows every kind of command: a file for every 12.

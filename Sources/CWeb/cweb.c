@@ -124,6 +124,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/customer.js"
 }, js_operator_customers_js[] = {
 #embed "../../web/js/operator/customers.js"
+}, js_operator_debts_js[] = {
+#embed "../../web/js/operator/debts.js"
 }, js_operator_deposits_js[] = {
 #embed "../../web/js/operator/deposits.js"
 }, js_operator_finance_js[] = {
@@ -154,6 +156,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/parts.js"
 }, js_operator_passkeys_js[] = {
 #embed "../../web/js/operator/passkeys.js"
+}, js_operator_payouts_js[] = {
+#embed "../../web/js/operator/payouts.js"
 }, js_operator_proposals_js[] = {
 #embed "../../web/js/operator/proposals.js"
 }, js_operator_restore_js[] = {
@@ -168,6 +172,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/stale.js"
 }, js_operator_state_js[] = {
 #embed "../../web/js/operator/state.js"
+}, js_operator_statements_js[] = {
+#embed "../../web/js/operator/statements.js"
 }, js_operator_tabs_js[] = {
 #embed "../../web/js/operator/tabs.js"
 }, js_operator_tiers_js[] = {
@@ -176,6 +182,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/totals.js"
 }, js_operator_trail_js[] = {
 #embed "../../web/js/operator/trail.js"
+}, js_operator_unassigned_js[] = {
+#embed "../../web/js/operator/unassigned.js"
 }, js_operator_values_js[] = {
 #embed "../../web/js/operator/values.js"
 }, js_operator_watch_js[] = {
@@ -252,6 +260,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/text/more.js"
 }, js_text_operator_bank_js[] = {
 #embed "../../web/js/text/operator-bank.js"
+}, js_text_operator_books_js[] = {
+#embed "../../web/js/text/operator-books.js"
 }, js_text_operator_corrections_js[] = {
 #embed "../../web/js/text/operator-corrections.js"
 }, js_text_operator_desk_js[] = {
@@ -411,6 +421,7 @@ static const cweb_file files[] = {
   {"js/operator/customer-actions.js", js_operator_customer_actions_js, sizeof js_operator_customer_actions_js},
   {"js/operator/customer.js", js_operator_customer_js, sizeof js_operator_customer_js},
   {"js/operator/customers.js", js_operator_customers_js, sizeof js_operator_customers_js},
+  {"js/operator/debts.js", js_operator_debts_js, sizeof js_operator_debts_js},
   {"js/operator/deposits.js", js_operator_deposits_js, sizeof js_operator_deposits_js},
   {"js/operator/finance.js", js_operator_finance_js, sizeof js_operator_finance_js},
   {"js/operator/forms.js", js_operator_forms_js, sizeof js_operator_forms_js},
@@ -426,6 +437,7 @@ static const cweb_file files[] = {
   {"js/operator/overview.js", js_operator_overview_js, sizeof js_operator_overview_js},
   {"js/operator/parts.js", js_operator_parts_js, sizeof js_operator_parts_js},
   {"js/operator/passkeys.js", js_operator_passkeys_js, sizeof js_operator_passkeys_js},
+  {"js/operator/payouts.js", js_operator_payouts_js, sizeof js_operator_payouts_js},
   {"js/operator/proposals.js", js_operator_proposals_js, sizeof js_operator_proposals_js},
   {"js/operator/restore.js", js_operator_restore_js, sizeof js_operator_restore_js},
   {"js/operator/schedule.js", js_operator_schedule_js, sizeof js_operator_schedule_js},
@@ -433,10 +445,12 @@ static const cweb_file files[] = {
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},
   {"js/operator/state.js", js_operator_state_js, sizeof js_operator_state_js},
+  {"js/operator/statements.js", js_operator_statements_js, sizeof js_operator_statements_js},
   {"js/operator/tabs.js", js_operator_tabs_js, sizeof js_operator_tabs_js},
   {"js/operator/tiers.js", js_operator_tiers_js, sizeof js_operator_tiers_js},
   {"js/operator/totals.js", js_operator_totals_js, sizeof js_operator_totals_js},
   {"js/operator/trail.js", js_operator_trail_js, sizeof js_operator_trail_js},
+  {"js/operator/unassigned.js", js_operator_unassigned_js, sizeof js_operator_unassigned_js},
   {"js/operator/values.js", js_operator_values_js, sizeof js_operator_values_js},
   {"js/operator/watch.js", js_operator_watch_js, sizeof js_operator_watch_js},
   {"js/operator/withdrawals.js", js_operator_withdrawals_js, sizeof js_operator_withdrawals_js},
@@ -475,6 +489,7 @@ static const cweb_file files[] = {
   {"js/text/messages.js", js_text_messages_js, sizeof js_text_messages_js},
   {"js/text/more.js", js_text_more_js, sizeof js_text_more_js},
   {"js/text/operator-bank.js", js_text_operator_bank_js, sizeof js_text_operator_bank_js},
+  {"js/text/operator-books.js", js_text_operator_books_js, sizeof js_text_operator_books_js},
   {"js/text/operator-corrections.js", js_text_operator_corrections_js, sizeof js_text_operator_corrections_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator-fields.js", js_text_operator_fields_js, sizeof js_text_operator_fields_js},

@@ -177,6 +177,26 @@ extension CastleClient {
     try post("withdrawals/fail", ["id": .string(id), "note": .string(String(note.prefix(128)))])
   }
 
+  /// Claims a paid withdrawal whose request or approval a restore has lost. Returns `nil` if Castle lacks the account.
+  func repeatWithdrawal(_ order: PaymentOrder, of name: String) throws -> Withdrawal? {
+    guard let account = Int64(order.account) else { return nil }
+    do {
+      try post(
+        "withdrawals/repeat",
+        [
+          "id": .string(order.id), "accountId": .int(account), "asset": asset(name),
+          "network": network,
+          "amount": .amount(order.transfer.amount), "fee": .amount(order.fee),
+          "address": .string(order.transfer.address),
+        ])
+    } catch let error as CustodyError
+      where [.rejected(status: 404), .rejected(status: 409)].contains(error.kind)
+    {
+      return nil
+    }
+    return try withdrawal(order.id)
+  }
+
   func bookFee(_ fee: Units, of transaction: String) throws {
     try post(
       "custody/fees",
@@ -199,16 +219,38 @@ extension CastleClient {
 
   /// Reports a receipt, and returns the deposit's id and state.
   func report(_ receipt: Receipt, of name: String? = nil) throws -> (id: String, state: String) {
-    let status: (name: String, value: JSONValue) =
-      receipt.confirmations.map { ("confirmations", .int($0)) } ?? ("gone", .bool(true))
-    let deposit = try post(
-      "custody/deposits",
-      [
-        "network": network, "asset": asset(name), "txId": .string(receipt.transaction),
-        "output": .int(receipt.output), "address": .string(receipt.transfer.address),
-        "amount": .amount(receipt.transfer.amount), status.name: status.value,
-      ])
+    let deposit = try post("custody/deposits", .object(fields(of: receipt, name)))
     return try (deposit.string(at: "id"), deposit.string(at: "state"))
+  }
+
+  private func fields(of receipt: Receipt, _ name: String?) -> [JSONValue.Field] {
+    let status =
+      receipt.confirmations.map { ("confirmations", JSONValue.int($0)) } ?? ("gone", .bool(true))
+    let all: [(String, JSONValue)] = [
+      ("network", network), ("asset", asset(name)), ("txId", .string(receipt.transaction)),
+      ("output", .int(receipt.output)),
+      ("address", .string(receipt.transfer.address)), ("amount", .amount(receipt.transfer.amount)),
+      status,
+    ]
+    return all.map { .init(name: $0, value: $1) }
+  }
+
+  /// Lists a transfer without an owner, or removes one that is gone. Returns whether it is listed now.
+  @discardableResult
+  func list(
+    _ transfer: Receipt, of name: String? = nil, isOutgoing: Bool = false, account: String = ""
+  ) throws -> Bool {
+    var body = fields(of: transfer, name) + [.init(name: "outgoing", value: .bool(isOutgoing))]
+    if let id = Int64(account) { body.append(.init(name: "accountId", value: .int(id))) }
+    return try post("custody/unassigned", .object(body)).isTrue("listed")
+  }
+
+  /// Returns each asset's sum of the confirmed deposits that are listed. Castle adds them to the holdings itself.
+  func listedDeposits() throws -> [String: Units] {
+    guard hasUnassignedItems else { return [:] }
+    let totals = try get("custody/unassigned").list(at: "totals").filter(isOurs)
+    return Dictionary(
+      try totals.map { try ($0.string(at: "asset"), $0.amount(at: "amount")) }, uniquingKeysWith: +)
   }
 
   func allDeposits(withPending: Bool = true) throws -> [Receipt] {

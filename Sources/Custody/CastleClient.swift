@@ -13,6 +13,8 @@ final class CastleClient {
   private static let seconds = 15.0
   /// The oldest behaviour version at which a node of this release serves.
   private static let behaviourMin: Int64 = 23
+  /// The behaviour version from which Castle has unassigned items.
+  private static let itemsVersion: Int64 = 24
 
   let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
@@ -26,6 +28,7 @@ final class CastleClient {
   /// The node that is known to belong to `exchange`.
   private var verified: NodeURL?
   var lease = Lease()
+  private(set) var hasUnassignedItems = false
   /// The smallest amount of each asset that Castle can store.
   var smallestAmounts: [String: Units] = [:]
 
@@ -118,6 +121,7 @@ final class CastleClient {
         "the cluster has behaviour version \(version), but excustody needs \(Self.behaviourMin); upgrade the nodes to "
           + "\(ProductVersion.current), or run 'exctl settings behaviour \(Self.behaviourMin)'")
     }
+    hasUnassignedItems = version >= Self.itemsVersion
     return id
   }
 

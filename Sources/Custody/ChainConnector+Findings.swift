@@ -40,10 +40,8 @@ extension ChainConnector {
   }
 
   /// Adds a finding to the journal.
-  func keep(
-    _ kind: Finding.Kind, _ subject: String, part: String = "", unowed: Units = 0, _ text: String
-  ) throws {
-    let finding = Finding(kind: kind, subject: subject, part: part, text: text, unowed: unowed)
+  func keep(_ kind: Finding.Kind, _ subject: String, part: String = "", _ text: String) throws {
+    let finding = Finding(kind: kind, subject: subject, part: part, text: text)
     if journal.state.findings[finding.id] != finding, !isAccepted(finding) {
       try journal.append(.found(finding))
     }

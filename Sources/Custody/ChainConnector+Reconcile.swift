@@ -108,7 +108,11 @@ extension ChainConnector {
 
   /// Records that addresses were skipped for this cluster, with a finding if it may have lost bookings.
   func recordRestore(_ exchange: String) throws {
-    let settled = journal.state.accepted.filter { !$0.hasPrefix(Finding.id(.restore, "")) }
+    // A payment that was listed is listed again.
+    let settled = journal.state.accepted.filter {
+      !$0.hasPrefix(Finding.id(.restore, "")) && !$0.hasPrefix(Self.listedPrefix)
+        && !journal.state.accepted.contains(Self.listedPrefix + $0)
+    }
     guard !settled.isEmpty else {
       return try journal.append(.accepted(Finding.id(.restore, exchange)))
     }
@@ -123,13 +127,18 @@ extension ChainConnector {
   func findShortfalls(inFlight: Units = 0, remedy: String) throws {
     for reserve in try castle.reserves() {
       let asset = try reserve.string(at: "asset")
+      func inBooks(_ name: String) throws -> Units {
+        try castle.hasUnassignedItems ? reserve.signedAmount(at: name) : 0
+      }
       let covered =
         try ["held", "arrears"].map(reserve.signedAmount) + [
-          max(inFlight, reserve.signedAmount(at: "inFlight"))
+          inBooks("debtsUncovered"), max(inFlight, reserve.signedAmount(at: "inFlight")),
         ]
-      let owed = try ["owed", "uncredited"].map(reserve.signedAmount)
+      let owed = try ["owed", "uncredited"].map(reserve.signedAmount) + [inBooks("unassigned")]
       let missing = Amount.sum(owed + covered.map(-))
       guard missing > 0 else { continue }
+      let hasPayments = try inBooks("unassignedPayments") > 0
+      let remedy = hasPayments ? "assign the payments in 'exctl unassigned list'" : remedy
       note(
         .shortfall, asset, part: Amount.text(missing),
         "the wallets hold \(Amount.text(missing)) \(asset) less than Castle owes; \(remedy); if you know the cause, "
@@ -138,12 +147,12 @@ extension ChainConnector {
   }
 
   /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.
-  /// - Parameter byHand: the remedy if the withdrawal cannot be repeated.
+  /// - Parameter payment: the paying output, once it is final.
   func missingDebit(
     _ order: PaymentOrder, of asset: String, _ withdrawal: Withdrawal?, _ verb: String,
-    byHand: String
-  ) throws
-    -> String?
+    payment: Receipt?
+  )
+    throws -> String?
   {
     let matching =
       withdrawal?.order.transfer == order.transfer && withdrawal?.asset == asset ? withdrawal : nil
@@ -153,18 +162,23 @@ extension ChainConnector {
         .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
       return "\(paid), but Castle has lost this return of a deposit; \(remedy)"
     }
+    if matching?.isOpen == true, var explained = payment {
+      explained.confirmations = nil
+      try list(payment: explained, of: asset, finding: (.undebited, order.id))
+    }
     switch matching?.state {
     case .approved, .sending, .sent: return nil
     case .requested:
-      return "\(paid), but Castle has lost the approval; run: exctl withdrawal approve \(order.id)"
-    case nil where withdrawal == nil:
-      return
-        "\(paid), but Castle has lost the request; run: exctl withdrawal request \(order.account) "
-        + "\(asset) \(Amount.text(order.transfer.amount)) --fee \(Amount.text(order.fee)) "
-        + "--network \(castle.settings.network) --address \(order.transfer.address) --id \(order.id)"
+      return "\(paid), but it awaits approval; run: exctl withdrawal approve \(order.id)"
     default:
-      return
-        "\(paid), but Castle has not debited account \(order.account) for it; \(byHand)"
+      let problem = "\(paid), but Castle has not debited account \(order.account) for it"
+      guard let payment else {
+        return
+          "\(problem); reconcile again once its transaction is confirmed; if that is neither mined nor in the "
+          + "mempool, see 'Rule out lost transactions' in the manual"
+      }
+      try list(payment: payment, of: asset, account: order.account, finding: (.undebited, order.id))
+      return "\(problem); assign the payment in 'exctl unassigned list', and dismiss this finding"
     }
   }
 }

@@ -80,7 +80,10 @@ extension DepositStanding {
     case .undecided where isIDUsed: return "run '\(hold)', and never release the deposit"
     case .held where isIDUsed: return "never release the deposit or return it again"
     // Castle returns only a confirmed deposit, and hears its confirmations only once it is held.
-    case .undecided: return "run '\(hold)', reconcile again, and run '\(pay)'"
+    case .undecided:
+      return
+        "run '\(hold)', reconcile again, and run '\(pay)'; if the deposit is unassigned, run 'exctl unassigned "
+        + "return \(deposit) --address \(order.transfer.address)' instead"
     case .held: return "run '\(pay)'"
     }
   }

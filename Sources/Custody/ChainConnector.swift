@@ -11,6 +11,8 @@ protocol ChainConnector: AnyObject {
   var gauges: Gauges { get set }
   /// The new deposit addresses that Castle has not accepted yet.
   var unsentAddresses: [String] { get set }
+  /// The outputs that this process has reported as unassigned payments, and whether they are still listed.
+  var listedPayments: [String: Bool] { get set }
 
   /// Does all work that is possible now.
   func round() throws

@@ -8,7 +8,7 @@ struct Finding: Hashable {
   enum Kind: String {
     /// The hot wallet made a payment that is not in the journal.
     case unknownPayment = "unknown-payment"
-    /// A deposit paid an address that belongs to no account.
+    /// A deposit paid an address that belongs to no account. Only the journals of earlier releases have these.
     case noOwner = "no-owner"
     /// The hot wallet paid one of its deposit addresses, but not for a withdrawal in the journal.
     case ownPayment = "own-payment"

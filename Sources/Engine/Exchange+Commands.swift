@@ -32,6 +32,7 @@ extension Exchange {
         return try close(forfeiting: set, actor, stamp, &events)
       }
       return try changeUsers(command, actor, stamp, &events)
+    case .funds(.books(let command)): return try apply(books: command, actor, stamp, &events)
     case .funds(let command):
       guard isAt(Behaviour.users) else { throw .behaviourRefused }
       let reply = try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)

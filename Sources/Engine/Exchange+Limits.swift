@@ -39,6 +39,7 @@ extension Exchange {
       (fullest { funds.pendingDeposits(countedFor: $0, shared) }, funds.depositsMax)
     case .unusedAddresses: (fullest { funds.addresses.unused($0) }, AddAddresses.stockMax)
     case .findings: (fullest { funds.custody.findingCount($0) }, ConnectorFinding.countMax)
+    case .unassignedItems: (funds.books.itemCount, UnassignedItem.countMax)
     }
   }
 }

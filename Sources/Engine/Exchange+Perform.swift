@@ -17,7 +17,9 @@ extension Exchange {
       return try execute(command, Actor(key: key, acting: key), stamp, &events)
     }
     do {
-      return try authoriseAndRun(command, key, stamp, &events)
+      let reply = try authoriseAndRun(command, key, stamp, &events)
+      if !funds.books.dueDebtors.isEmpty { pursueDebts(stamp, &events) }
+      return reply
     } catch {
       // A node adds a proof only after it has verified the password or code.
       if case .proven = command, key.isSession, isAt(Behaviour.returnedAttempts) {
@@ -90,12 +92,22 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     guard let (index, proposal, sender) = try users.decide(decision, actor, stamp, funds, &shared)
     else { return .done }
-    let subject = subject(of: proposal.command)
-    var fields = auditFields(of: proposal.command)
-    fields?.add("proposal", String(proposal.number))
-    let reply = try execute(proposal.command, sender, stamp, &events)
-    users.end(proposal: index, &shared)
-    if let note = note(of: proposal.command, reply, subject: subject, fields) {
+    return try runAudited(proposal.command, sender, stamp, &events) {
+      $0.users.end(proposal: index, &$0.shared)
+    }
+  }
+
+  /// Runs a command that is authorised already. `then` runs between the command and its audit record.
+  mutating func runAudited(
+    _ command: Command, _ sender: Actor, _ stamp: Int64, _ events: inout EventBatch,
+    then: (inout Exchange) -> Void = { _ in }
+  ) throws(Rejection) -> Reply {
+    let subject = subject(of: command)
+    var fields = auditFields(of: command)
+    if let number = sender.proposal { fields?.add("proposal", String(number)) }
+    let reply = try execute(command, sender, stamp, &events)
+    then(&self)
+    if let note = note(of: command, reply, subject: subject, fields) {
       shared.audit.record(note, sender, stamp, &shared.writer, &events)
     }
     return reply

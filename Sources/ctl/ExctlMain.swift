@@ -30,7 +30,7 @@ import Support
       MemberCommand.self,
       VerifyCommand.self, AccountCommand.self,
       KeyCommand.self, DepositCommand.self, WithdrawalCommand.self, TransferCommand.self,
-      CorrectCommand.self,
+      CorrectCommand.self, BankCommand.self, UnassignedCommand.self, DebtCommand.self,
       ReversalCommand.self, ConnectorCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
       RestoreStepsCommand.self,

@@ -224,7 +224,17 @@ class Network:
         asset = asset or self.network
         found = next(one for one in self.admin("GET", "custody/holdings")["holdings"] if one["asset"] == asset)
         return {name: Decimal(found[name]) for name in (
-            "held", "inFlight", "owed", "uncredited", "arrears", "missing")}
+            "held", "inFlight", "owed", "uncredited", "unassigned", "arrears", "debtsUncovered", "missing")}
+
+    def items(self, txid=""):
+        """Returns the confirmed unassigned items, or those of one transaction."""
+        found = self.admin("GET", "unassigned?limit=500")["items"]
+        return [one for one in found if one["network"] == self.network and one["confirmed"] and txid in one["txId"]]
+
+    def assign(self, txid, *destination):
+        """Waits for a transaction's items, and assigns them."""
+        for item in until(60, lambda: f"{txid} is unlisted: {self.connector.log()[-3000:]}", lambda: self.items(txid)):
+            ok(self.cluster, "unassigned", "assign", item["id"], *destination)
 
     def balance(self, account, asset=None):
         asset = asset or self.network
@@ -424,7 +434,8 @@ class Custody(Network):
         """Waits until holdings plus payments in flight equal liabilities plus the exchange's own funds."""
         def surplus():
             reserve = self.reserve()
-            return reserve["held"] + reserve["inFlight"] - reserve["owed"] + reserve["arrears"]
+            covered = sum(reserve[name] for name in ("held", "inFlight", "arrears", "debtsUncovered"))
+            return covered - reserve["owed"] - reserve["unassigned"]
 
         until(60, lambda: f"{self.reserve()} with own funds of {self.own_funds}", lambda: surplus() == self.own_funds)
 

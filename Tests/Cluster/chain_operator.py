@@ -14,7 +14,8 @@ from chain_node import NodeError, address_of
 from test_exctl import exctl, ok
 
 REFUND = "see 'Refund a withdrawal'"
-# A booking by hand. A debit has a negative amount. `subject` is a withdrawal's amount, an output or a transaction.
+# A booking by hand, or without an id the assignment of a listed payment. A debit has a negative amount.
+# `subject` is a withdrawal's amount, an output or a transaction.
 Booking = collections.namedtuple("Booking", "id account amount subject")
 
 
@@ -30,6 +31,8 @@ class Operator:
         self.records, self.wait = records, wait
         # The bookings for each dismissed finding, and those that Castle has at present.
         self.notes, self.booked = {}, set()
+        # The booking for each listed payment that the operator has explained, by its amount.
+        self.debits = {}
         # The subjects of the findings for which no booking was possible.
         self.losses = set()
         self.is_emptied = False
@@ -45,7 +48,8 @@ class Operator:
         self.reconcile()
 
     def attend(self):
-        """Settles the findings of the running connector."""
+        """Settles the findings of the running connector, and the unassigned items."""
+        self.assign_items()
         for name, text in self.custody.findings().items():
             if any(words in text for words in ("excustody reconcile", REFUND, "left the mempool")):
                 self.connector.kill()
@@ -61,6 +65,7 @@ class Operator:
         words, tried = [], set()
         for _ in range(40):
             code, output = self.connector.run("reconcile", *words)
+            self.assign_items()
             if code == 0:
                 return self.resume()
             print(*re.findall(r"^(?:finding|LTC): .*", output, re.M), sep="\n")
@@ -125,12 +130,12 @@ class Operator:
         kind, subject, *part = name.split(":")
         if name in self.notes:
             return self.repeat(name)
-        if kind in ("no-owner", "own-payment"):
+        if kind == "own-payment":
             if self.depth(subject) < CONFIRMATIONS:
                 return False
             output = self.decoded(subject)["vout"][int(part[0])]
             owner = self.records.owners.get(address_of(output))
-            if not owner or (kind == "own-payment" and output["value"] not in self.records.payers):
+            if not owner or output["value"] not in self.records.payers:
                 return self.book(name, [], loss=subject)
             # A restore may have lost the account.
             exctl(self.custody.cluster, "account", "create", owner)
@@ -150,7 +155,8 @@ class Operator:
             sign = 1 if kind == "never-paid" else -1
             booking = Booking(f"{kind}-{subject}", payer, sign * amount, amount)
             if kind == "undebited":
-                return "reconcile" not in text and self.is_paid(subject) and self.book(name, [booking])
+                is_listed = self.is_paid(subject) and "unassigned list" in text
+                return is_listed and self.book(name, [booking._replace(id=None)])
             return self.book(name, [booking] if self.has_reversed_booking(booking) else [])
         return False
 
@@ -177,7 +183,8 @@ class Operator:
         known = {one["output"] for one in self.journal_payments(txid)}
         paid = [one for one in self.decoded(txid)["vout"] if one["n"] not in known]
         bookings = [
-            Booking(f"{txid[:32]}:{one['n']}", self.records.payers[one["value"]][0], -one["value"], one["value"])
+            Booking(f"{txid[:32]}:{one['n']}" if address_of(one) in self.records.owners else None,
+                    self.records.payers[one["value"]][0], -one["value"], one["value"])
             for one in paid if one["value"] in self.records.payers]
         return self.book(name, bookings, loss=None if bookings else txid)
 
@@ -200,7 +207,9 @@ class Operator:
         """Makes the bookings for a finding. Their ids make a repetition harmless."""
         self.notes[name] = bookings
         self.losses.add(loss)
-        for one in bookings:
+        self.debits |= {one.amount: one for one in bookings if not one.id}
+        self.assign_items()
+        for one in [one for one in bookings if one.id]:
             code, _, error = exctl(
                 self.custody.cluster, "deposit" if one.amount > 0 else "withdrawal", "create", one.account, ASSET,
                 f"{abs(one.amount):f}", "--id", one.id)
@@ -212,6 +221,20 @@ class Operator:
                 assert one.amount < 0, error
                 self.losses.add(one.subject)
         return True
+
+    def assign_items(self):
+        """Assigns the deposits of known owners, and the explained payments for which Castle has no withdrawal."""
+        items = self.custody.items()
+        known = {-Decimal(one["amount"]) for one in self.custody.listed("withdrawals") if one["state"] != "failed"}
+        for item in items:
+            amount = Decimal(item["amount"])
+            debit = None if amount in known else self.debits.get(amount)
+            if account := self.records.owners.get(item["address"]) if amount > 0 else debit and debit.account:
+                exctl(self.custody.cluster, "account", "create", account)
+                code, _, error = exctl(self.custody.cluster, "unassigned", "assign", item["id"], "--account", account)
+                print("   ", item, error)
+                if debit and code == 0:
+                    self.booked.add(debit)
 
     # -- the wallets
 

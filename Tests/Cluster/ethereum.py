@@ -232,7 +232,8 @@ class Ethereum(Network):
         held = sum(sum(self.on_chain(asset, one) for one in wallet) // UNIT * UNIT for wallet in (own, [self.cold]))
         reserve = self.reserve(asset)
         assert (reserve["held"], reserve["inFlight"]) == (held, 0), (asset, held, reserve)
-        surplus = held + reserve["arrears"] - reserve["owed"] - reserve["uncredited"] - self.own_funds[asset]
+        surplus = held + reserve["arrears"] + reserve["debtsUncovered"] - self.own_funds[asset] - sum(
+            reserve[name] for name in ("owed", "uncredited", "unassigned"))
         # Each deposit and fee of ETH leaves less than one unit.
         rounded = 0 if self.tokens[asset] else len(self.deposits) + len(self.listed("custody/fees"))
         assert 0 <= surplus <= rounded * UNIT, (asset, surplus, reserve)

@@ -92,8 +92,9 @@ def test_a_second_withdrawal_or_a_debit_with_one_bank_id_is_questioned(bank):
     bank.book(ada, "TX-1")
     for name in ("first", "second"):
         bank.post("withdrawals/request", **bank.network, account=ada.account, amount="10", address=IBAN, id=name)
-        for step in ("approve", "sent"):
+        for step in ("approve", "claim"):
             bank.post(f"withdrawals/{step}", id=name)
+        bank.post("withdrawals/sent", id=name, txId="OUT-1")
         warnings.append(bank.post("withdrawals/confirm", id=name, txId="OUT-1").get("warning", ""))
     assert warnings[0] == "" and "withdrawal first has the transaction id OUT-1 too" in warnings[1]
     code, _, error = exctl(bank.cluster, "withdrawal", "create", ada.account, "EUR", "10", "--id", "out-1")
@@ -102,6 +103,10 @@ def test_a_second_withdrawal_or_a_debit_with_one_bank_id_is_questioned(bank):
     bank.book(bob, "TX-2")
     code, _, error = exctl(bank.cluster, "withdrawal", "create", bob.account, "EUR", "10", "--id", "OUT-1")
     assert code == 0 and "has the transaction id OUT-1 too" in error
+    name = bank.request(bob, 10, IBAN)
+    for step in ("approve", "claim"):
+        bank.post(f"withdrawals/{step}", id=name)
+    assert rejection(bank.post, "withdrawals/sent", id=name, txId="OUT-1").code == "debited"
 
 
 def test_the_holder_is_a_term_of_the_network(bank):

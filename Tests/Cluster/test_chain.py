@@ -304,18 +304,9 @@ def test_a_restored_exchange_pays_nothing_twice(custody):
     connector.wait_health("Castle was restored")
     connector.kill()
     code, text = connector.run("reconcile")
-    assert code == 1 and f"deposit {stray}" in text and text.count("finding: ") == 2, text
-    connector.start()
-    connector.wait_health("Castle was restored")
-    connector.kill()
-    for verb in ("request", "approve"):
-        ok(cluster, *shlex.split(re.search(rf"run: exctl (withdrawal {verb} .*)", text)[1]))
-        code, text = connector.run("reconcile")
-        assert code == 1
-    code, text = connector.run("reconcile", "--accept", stray)
-    assert code == 0, text
+    assert code == 0 and f"{forgotten}: repeated in Castle" in text, text
     lost_address = custody.addresses.pop("carl")
-    custody.own_funds += custody.deposits.pop(("carl", stray))
+    assert [Decimal(one["amount"]) for one in custody.items(stray)] == [custody.deposits.pop(("carl", stray))]
     connector.start()
     custody.check()
     assert custody.withdrawal(forgotten)["state"] == "confirmed"

@@ -458,18 +458,19 @@ def test_findings_last_until_an_operator_dismisses_them(custody):
     connector.wait_rounds()
     connector.restart()
     connector.wait_rounds()
-    theft, ownerless = sorted(custody.findings(), reverse=True)
-    assert theft == f"unknown-payment:{stolen}" and ownerless.startswith(f"no-owner:{stray}:")
-    assert connector.metrics()["findings"] == 2 and stolen in connector.get("/health")
+    (theft,) = custody.findings()
+    assert theft == f"unknown-payment:{stolen}" and stolen in connector.get("/health")
+    assert {one["txId"]: Decimal(one["amount"]) for one in custody.items()} == {stolen: -3, stray: 4}
     process = connector.process
     custody.dismiss(theft)
-    until(60, connector.log, lambda: connector.metrics()["findings"] == 1)
-    assert list(custody.findings()) == [ownerless] and process.poll() is None
+    until(60, connector.log, lambda: connector.metrics()["findings"] == 0)
+    assert not custody.findings() and process.poll() is None
     record, = custody.admin("GET", "audit/search?action=finding.dismiss")["records"]
     assert theft in record["details"]
     connector.kill()
     code, text = connector.run("reconcile")
-    assert code == 1 and stray in text and stolen not in text, text
+    assert code == 1 and "3.00000000 LTC less than Castle owes; assign the payments" in text, text
+    assert stolen not in text and len(custody.items()) == 2
 
 
 @full_only

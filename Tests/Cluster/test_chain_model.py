@@ -293,11 +293,11 @@ class Outcome:
 
         spent = {(coin.get("txid"), coin.get("vout")) for one in self.mined for coin in one["vin"]}
         coins, reserve = sum(amount for key, amount in own.items() if key not in spent), self.custody.reserve()
-        if coins - reserve["owed"] + reserve["arrears"] != surplus:
+        if coins - reserve["owed"] + reserve["arrears"] + reserve["debtsUncovered"] != surplus:
             self.problems.append(f"the wallets have {coins}, but {reserve} and {surplus} are explained")
         margin = coins + self.in_flight - reserve["owed"] - self.waiting
-        if (reserve["held"] + reserve["inFlight"] - reserve["owed"] - reserve["uncredited"], reserve["missing"]) != (
-                margin, max(0, -margin)):
+        due = reserve["owed"] + reserve["uncredited"] + reserve["unassigned"]
+        if (reserve["held"] + reserve["inFlight"] - due, reserve["missing"]) != (margin, max(0, -margin)):
             self.problems.append(f"the wallets have {coins}, of which {self.waiting} wait, but Castle says {reserve}")
 
     def is_named(self, txid):
@@ -329,6 +329,8 @@ class Outcome:
     def check_deposits(self):
         """Returns the amount that is on the chain but that Castle has not credited."""
         known = {(one["txId"], one["output"]): one for one in self.custody.listed("custody/deposits")}
+        items = self.custody.admin("GET", "unassigned?limit=500")["items"]
+        listed = {(one["txId"], one["output"]) for one in items if Decimal(one["amount"]) > 0}
         reversed_ids = {one["id"] for one in self.custody.admin("GET", "custody/reversals")["reversals"]}
         surplus, takes_deposits = 0, self.custody.admin("GET", "networks")["networks"][0]["deposits"]
         for key, (address, amount) in self.outputs.items():
@@ -344,7 +346,7 @@ class Outcome:
             # The coins of an own-payment finding are still in their payer's balance.
             self.waiting += amount * (f"output {key[0]}:{key[1]} " not in self.named)
             is_due = deposit["state"] != "pending" or (deposit["review"] != "held" and takes_deposits)
-            if is_due and f"{key[0]}:{key[1]} " not in self.named:
+            if is_due and key not in listed and f"{key[0]}:{key[1]} " not in self.named:
                 self.problems.append(f"the deposit {key} of {amount} is {deposit}")
         for key, deposit in known.items():
             assert key not in self.outputs, f"{deposit} is no deposit"

@@ -11,7 +11,7 @@ from decimal import Decimal
 
 import pytest
 from castle import Cluster, until
-from chain import ASSET, CONFIRMATIONS, Custody, full_only
+from chain import ASSET, CONFIRMATIONS, WITHDRAWAL_FEE, Custody, full_only
 from test_chain_faults import reconciled
 from test_exctl import exctl, ok, refused
 
@@ -241,29 +241,50 @@ def test_each_shortfall_is_accepted_by_the_assets_name(custody):
         reconciled(custody, "--accept", ASSET)
 
 
-# -- Every receipt is credited to its owner, belongs to a payment, or has a finding.
+# -- Every receipt is credited to its owner, belongs to a payment, or is listed.
 
 
-def test_a_deposit_to_a_forgotten_address_has_a_finding_and_covers_nothing(custody, tmp_path):
+def test_each_deposit_to_a_forgotten_address_is_an_item_that_is_owed(custody, tmp_path):
+    node = custody.node
     custody.fund("anna", 1)
     backup = custody.back_up_all(tmp_path / "backup")
-    address = custody.addresses[new_customer(custody, backup)]
-    before = custody.node.pay(address, 5)
-    custody.node.mine(CONFIRMATIONS)
+    address, other = (custody.addresses[name] for name in (new_customer(custody, backup), custody.account("carl")))
+    before = node.call("sendmany", "", {address: 5, other: 2}, wallet="world")
+    node.mine(CONFIRMATIONS)
     custody.restore_parts(castle=backup, journal=backup)
-    assert [name.rpartition(":")[0] for name in findings(custody)] == [f"no-owner:{before}"]
-    assert custody.reserve()["held"] == 1
-    ok(custody.cluster, "deposit", "anna", ASSET, "5", "--id", before)
-    reconciled(custody, "--accept", before)
+    reconciled(custody)
+    assert sorted(Decimal(one["amount"]) for one in custody.items(before)) == [2, 5]
+    assert [custody.reserve()[name] for name in ("held", "owed", "unassigned", "missing")] == [8, 1, 7, 0]
+    custody.assign(before, "--account", "anna")
     custody.connector.start()
-    later = custody.node.pay(address, 7)
-    # The finding outlasts the wallet's listing.
+    later = node.pay(address, 9)
+    # The item outlasts the wallet's listing.
     for blocks in (130, 1):
-        custody.node.mine(blocks)
+        node.mine(blocks)
         custody.connector.wait_rounds()
     custody.connector.restart()
-    custody.connector.wait_health(later)
-    assert custody.reserve()["held"] == 6
+    custody.connector.wait_rounds()
+    assert [one["txId"] for one in custody.items()] == [later] and custody.balance("anna") == 8
+    assert [custody.reserve()[name] for name in ("held", "owed", "unassigned", "missing")] == [17, 8, 9, 0]
+
+
+@full_only
+@pytest.mark.parametrize("keeps_journal", [True, False])
+def test_a_paid_withdrawal_of_funds_that_a_restore_has_lost_is_a_debt(custody, tmp_path, keeps_journal):
+    anna, ben = custody.fund("anna", 10), custody.fund("ben", 1)
+    backup = custody.back_up_all(tmp_path / "backup")
+    custody.post("transfers", **{"from": anna}, to=ben, asset=ASSET, amount="5", id="bought")
+    txid = custody.in_mempool(custody.withdraw(ben, 4))
+    custody.node.mine(CONFIRMATIONS)
+    custody.restore_parts(castle=backup, **{} if keeps_journal else {"journal": backup})
+    if not keeps_journal:
+        assert f"unknown-payment:{txid}" in findings(custody)
+        custody.assign(txid, "--account", ben)
+    reconciled(custody, *[] if keeps_journal else ["--accept", txid])
+    (debt,) = custody.admin("GET", "debts")["debts"]
+    assert (debt["account"], Decimal(debt["amount"])) == (ben, 3 + WITHDRAWAL_FEE * keeps_journal)
+    custody.connector.start()
+    custody.check_books()
 
 
 @full_only

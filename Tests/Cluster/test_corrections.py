@@ -6,7 +6,7 @@ from decimal import Decimal
 
 import pytest
 from bank import Bank
-from castle import Cluster, Refused, Unanswered, until
+from castle import Cluster, Customer, Refused, Unanswered, until
 from mail_server import Mailbox
 from people import Clock
 from test_exctl import exctl, ok, refused
@@ -61,22 +61,39 @@ def test_a_misbooked_transfer_moves_to_the_right_customer(bank):
     assert (bank.balance(wrong), bank.balance(right)) == (700, 0)
 
 
-def test_the_fee_account_advances_the_spent_part_of_a_recalled_transfer(bank):
+def test_the_spent_part_of_a_recalled_transfer_is_a_debt_that_the_fee_account_bears(bank):
     ada, other, capital = bank.customer("ada"), bank.customer("other"), bank.balance("2")
     original = "deposit-" + bank.book(ada, "TX-2", 700)["id"]
     bank.book(other, "TX-3", 700)
     bank.post("withdrawals", account=ada.account, asset="EUR", amount="400", id="spent")
-    assert rejection(bank.correct, original, 700, recall=True).code == "balance"
     assert "from must be" in rejection(bank.correct, original, 400, other.account, recall=True).msg
-    bank.correct(original, 300, recall=True)
-    bank.correct(original, 400, "2", recall=True)
-    assert rejection(bank.correct, original, 1, "2", recall=True).code == "exceeds"
+    assert "becomes a debt" in rejection(bank.correct, original, 400, "2", recall=True).msg
+    bank.correct(original, 700, recall=True)
+    assert rejection(bank.correct, original, 1, recall=True).code == "exceeds"
+    assert [Decimal(one["amount"]) for one in bank.get("debts")["debts"]] == [400]
+    assert (bank.balance(ada), bank.balance("2")) == (0, capital - 400)
+    assert "cannot trade or withdraw" in bank.mailbox.to("ada@example.com", "You owe 400 EUR")[0]
     bank.book(ada, "TX-4", 500)
-    bank.correct(original, 400, to="2")
-    assert rejection(bank.correct, original, 1, to="2").code == "exceeds"
-    assert (bank.balance(ada), bank.balance("2")) == (100, capital)
+    assert (bank.balance(ada), bank.balance("2"), bank.get("debts")["debts"]) == (100, capital, [])
     kinds = [one["kind"] for one in journal(bank.cluster) if one["corrects"] == original and one["debit"]]
-    assert kinds == ["reversal", "reversal", "transfer"]
+    assert kinds == ["reversal"]
+
+
+def test_a_debt_locks_the_sub_accounts_and_takes_their_funds(bank):
+    cluster, main = bank.cluster, bank.cluster.customer("debtor")
+    made = bank.post("accounts", name="desk", parent=main.name, permissions=["trade"])
+    desk = Customer(cluster, "desk", made["apiKey"], made["secretKey"], made["accountId"])
+    original = "deposit-" + bank.transfer("deposits/bank", "TX-8", 100, {"account": main.name})["id"]
+    bank.post("deposits", account="desk", asset="USDT", amount="100", id="desk")
+    bank.post("transfers", **{"from": main.name}, to="desk", asset="EUR", amount="30", id="moved")
+    bank.post("withdrawals", account=main.name, asset="EUR", amount="70", id="gone")
+    desk.order("BTCUSDT", "BUY", price="100", quantity="0.1")
+    bank.correct(original, 100, recall=True)
+    assert [Decimal(one["amount"]) for one in bank.get("debts")["debts"]] == [70] and bank.balance("desk") == 0
+    until(30, "the order stays", lambda: not desk.get("/api/v3/openOrders"))
+    assert rejection(desk.order, "BTCUSDT", "BUY", price="100", quantity="0.1").status == 400
+    ok(cluster, "debt", "write-off", main.name, "EUR", "--note", "case 41")
+    desk.order("BTCUSDT", "BUY", price="100", quantity="0.1")
 
 
 def test_a_deposit_is_not_paid_twice_or_moved_once_it_is_taken_back(bank):

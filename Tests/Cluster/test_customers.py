@@ -182,17 +182,17 @@ def test_deposits_without_a_tag_are_queued_until_they_are_resolved(venue):
     report("0xA1", confirmations=0)
     report("dust", amount="0.5")
     report("refill", address="elsewhere")
-    assert queue() == [("0xA1", "", False)]
+    assert queue() == [("a1", "", False)]
     for _ in range(2):
         report("0xA1")
-    assert len(get(venue, "audit/search?action=deposit.untagged")["records"]) == 2, "a repeat is not recorded"
+    assert len(get(venue, "audit/search?action=unassigned.report")["records"]) == 2, "a repeat is not recorded"
     for tx in ("b2", "c3", "d4"):
         report(tx, tag="memo=1")
     report("x" * 128, tag="y" * 128)
     report("x" * 128, gone=True)
     venue.kill(0)
     venue.serve(0)
-    assert queue() == [("0xA1", "", True), *((tx, "memo=1", True) for tx in ("b2", "c3", "d4"))]
+    assert queue() == [("a1", "", True), *((tx, "memo=1", True) for tx in ("b2", "c3", "d4"))]
 
     first, second = get(venue, "deposits/untagged")["deposits"][:2]
     terms = {name: first[name] for name in ("asset", "network", "txId", "output", "amount")}

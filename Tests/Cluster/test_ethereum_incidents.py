@@ -71,7 +71,7 @@ def test_a_paused_token_is_not_held_even_on_addresses_that_the_audit_skips(custo
     names = [custody.pay("USDT", 1, custody.key(0, 300 * number).address) for number in range(1, 31)]
     custody.mine_blocks()
     for name in names:
-        custody.dismiss(f"no-owner:{name}:1")
+        custody.assign(name[2:], "--account", "fees")
     for paused, held in ((True, 0), (False, 1030)):
         custody.node.configure_token(paused=paused)
         custody.mine_blocks()
@@ -142,15 +142,15 @@ def test_an_empty_gas_address_delays_collections_but_no_withdrawal(custody):
 
 
 @full_only
-def test_a_deposit_without_an_owner_is_not_held_and_its_address_is_never_issued(custody):
+def test_a_deposit_without_an_owner_is_listed_and_its_address_is_never_issued(custody):
     unused = custody.admin("GET", "custody/addresses/list?state=unused")["addresses"]
     addresses = [*(one["address"] for one in unused), custody.key(0, 9_000).address]
-    names = [custody.add_own("USDT", 10, address) for address in addresses]
+    names = [custody.pay("USDT", 10, address) for address in addresses]
     custody.mine_blocks(8)
-    assert custody.reserve("USDT")["held"] == 1000
+    assert [custody.reserve("USDT")[name] - 10 * len(names) for name in ("held", "unassigned")] == [1000, 0]
     assert custody.addresses[custody.account("bert")] in [custody.key(0, index).address for index in (9_001, 9_002)]
-    for name in names:
-        custody.dismiss(f"no-owner:{name}:1")
+    custody.assign(names[0][2:], "--account", "anna")
+    custody.expect("anna", "USDT", 10)
     custody.unlisted = addresses
     # With this many addresses, the audit's rotation would need hours to find the payment.
     custody.node.pay_batch(custody.addresses["bert"], 10**18, {})
@@ -268,6 +268,7 @@ def test_the_runbook_replaces_a_stolen_mnemonic_and_shows_the_loss(custody):
         terms = "deposits=on", "withdrawals=on", "default=on", "addressFormat=eip55", *step
         ok(cluster, "network", "set", asset, "ETH2", *terms, "confirmations=1", "creditMax=1000000", "networkFeeMax=1")
     custody.mine_blocks()
+    custody.assign(theft[2:], "--charge")
     custody.dismiss(f"unknown-payment:{theft}")
 
     second = SecondConnector(

@@ -44,9 +44,11 @@ class Operator:
     """Settles findings. It knows the owner of each address, and the customer behind each payment."""
 
     def __init__(self, custody):
-        self.custody, self.bookings = custody, []
+        # The debits by hand, and the payer of each listed payment that the operator has explained.
+        self.custody, self.bookings, self.payers = custody, [], {}
 
     def attend(self):
+        self.assign_items()
         for name, text in self.custody.findings().items():
             if self.settle(name, text):
                 exctl(self.custody.cluster, "connector", "dismiss", self.custody.network, name)
@@ -55,6 +57,7 @@ class Operator:
         words = []
         for _ in range(15):
             code, output = self.custody.connector.run("reconcile", *words)
+            self.assign_items()
             if code == 0:
                 return
             found = re.findall(r"^finding: (.*)\n  id: (.*)$", output, re.M)
@@ -70,23 +73,32 @@ class Operator:
             exctl(custody.cluster, *shlex.split(command[1]))
         elif kind == "restore":
             for booking in list(self.bookings):
-                self.book(*booking)
-        elif kind == "no-owner":
-            amount, asset, address = re.search(r"paid (\S+) (\w+) to (\w+)", text).groups()
-            owner = next(account for account, own in custody.addresses.items() if own == address)
-            self.book("deposit", owner, asset, amount, subject[2:])
+                self.debit(*booking)
         elif kind == "unknown-payment":
             paid = custody.payments().get(subject)
             for request in [one for one in custody.withdrawals.values() if one[1:] == paid]:
-                self.book("withdrawal", request.account, request.asset, str(request.amount + FEE), subject[2:])
+                if request.address in custody.addresses.values():
+                    self.debit(request.account, request.asset, str(request.amount), subject[2:])
+                self.payers[subject] = request
+            self.assign_items()
         # No deposit is returned here, so a payment that has a deposit's amount is a withdrawal to that customer.
-        return kind in ("restore", "no-owner", "unknown-payment") or "has the amount of deposit" in text
+        return kind in ("restore", "unknown-payment") or "has the amount of deposit" in text
 
-    def book(self, *booking):
-        kind, account, asset, amount, key = booking
-        # A restore may have lost the account.
-        exctl(self.custody.cluster, "account", "create", account)
-        ok(self.custody.cluster, kind, "create", account, asset, amount, "--id", key)
+    def assign_items(self):
+        custody = self.custody
+        owners = {address: account for account, address in custody.addresses.items()}
+        known = {Decimal(one["amount"]) for one in custody.listed("withdrawals") if one["state"] != "failed"}
+        for item in custody.items():
+            amount, request = Decimal(item["amount"]), self.payers.get(item["txId"])
+            account = owners[item["address"]] if amount > 0 else request and -amount not in known and request.account
+            if account:
+                # A restore may have lost the account.
+                exctl(custody.cluster, "account", "create", account)
+                exctl(custody.cluster, "unassigned", "assign", item["id"], "--account", account)
+
+    def debit(self, *booking):
+        account, asset, amount, key = booking
+        ok(self.custody.cluster, "withdrawal", "create", account, asset, amount, "--id", key)
         if booking not in self.bookings:
             self.bookings.append(booking)
 
@@ -266,8 +278,10 @@ def check_books(custody, operator, mine=None, thefts=()):
     # A withdrawal that was lost or failed must be unpaid, or else the balances differ.
     custody.withdrawals = {name: one for name, one in custody.withdrawals.items() if one[1:] in paid.values()}
     custody.own_funds[custody.network] -= sum(paid[name][2] for name in thefts if name in paid)
-    for kind, _, asset, *_ in operator.bookings:
-        custody.own_funds[asset] += FEE * (kind == "withdrawal")
+    # The fee of a lost withdrawal is lost with it.
+    confirmed = {one["txId"] for one in custody.listed("withdrawals") if one["state"] == "confirmed"}
+    for request in [one for name, one in operator.payers.items() if name not in confirmed]:
+        custody.expect(request.account, request.asset, FEE)
     custody.check(stolen=thefts)
 
 

@@ -14,6 +14,7 @@ from chain import ASSET, CONFIRMATIONS, Custody, full_only
 from ethereum import Ethereum
 from ethereum_chain import new_address
 from fix import FIXCluster, Key, Session
+from model_bank import ModelBank
 from restorable import Restorable
 from test_bank import IBAN
 from test_chain_faults import reconciled
@@ -57,14 +58,19 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
         venue.post("withdrawals/request", **BANK, account=account, amount=amount, fee="0", address=IBAN, id=name)
         venue.post("withdrawals/approve", id=name)
     venue.save()
-    venue.post("withdrawals/sent", id="paid", txId="out-1")
+    selection = venue.admin("GET", "/admin/v1/bank/payouts?stage=export")["selection"]
+    batch = venue.post("bank/payouts/export", selection=selection, **{"except": ["unpaid"]})["number"]
+    bank = ModelBank()
+    bank.add(500_000, id="in-1")
+    bank.execute(venue.admin("GET", f"/admin/v1/bank/batches/{batch}/file"))
     venue.lose_everything_later(how)
 
     for name in ("paid", "unpaid"):
         assert rejection(ada.send, "DELETE", f"withdrawals/{name}").status == 409
-        for route in ("reject", "sent", "claim"):
+        for route in ("reject", "claim"):
             assert rejection(venue.post, f"withdrawals/{route}", id=name).code == "restored"
     assert venue.admin("GET", "/admin/v1/custody/withdrawals")["withdrawals"] == []
+    assert "restore" in refused(venue, "bank", "export", "--yes", "--file", venue.folder / "batch.xml")
     assert steps(venue) == ["access", "network SEPA", "manual"]
     items = venue.admin("GET", "/admin/v1/checklist")["items"]
     assert [one["severity"] for one in items if one["topic"] == "recovery"] == ["danger"] * 3
@@ -74,9 +80,12 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
     venue.post("deposits/bank", **BANK, amount="50", txId="in-3", reference=tag)
     assert free() == [1950] and "HELD AFTER RESTORE" in exctl(venue, "deposit", "list")[1]
 
-    ok(venue, "withdrawal", "sent", "paid", "--note", "out-1")
+    for amount, name in ((700, "in-2"), (5_000, "in-3")):
+        bank.add(amount, tag, id=name)
+    (statement := venue.folder / "statement.xml").write_bytes(bank.camt())
+    assert ok(venue, "bank", "import", statement, "--yes")["reconciled"]
     ok(venue, "restore", "confirm", "Network", "sepa")
-    assert {rejection(ada.send, "DELETE", f"withdrawals/{name}").status for name in ("paid", "unpaid")} == {409}
+    assert [rejection(ada.send, "DELETE", f"withdrawals/{name}").status for name in ("paid", "unpaid")] == [404, 409]
     ok(venue, "withdrawal", "cancel", "unpaid")
     assert free() == [2057] and steps(venue) == ["access", "manual"]
 

@@ -20,7 +20,7 @@ from sequences.venue import running
 SCENARIOS = [
     customers.sign_up, customers.second_factors, customers.openid, customers.supervision, customers.closing,
     operators.console, operators.settings, operators.market_life,
-    funds.deposits, funds.shared_address, funds.withdrawals, funds.bank, funds.sub_accounts,
+    funds.deposits, funds.shared_address, funds.withdrawals, funds.bank, funds.statements, funds.sub_accounts,
     trading.orders, trading.random_orders, trading.unsupported,
     sessions.market_streams, sessions.user_streams, sessions.fix_sessions, nodes.maintenance]
 ATTEMPTS = 4

@@ -9,6 +9,7 @@ import schemathesis
 from browser import PASSWORD, Browser
 from castle import Cluster
 from hypothesis import HealthCheck, given, seed, settings
+from model_bank import OWN
 from money import COLD, Owner, open_money
 from restorable import Restorable
 from test_exctl import ok
@@ -110,7 +111,23 @@ def connect(cluster, ask, ada):
     for name in "ab":
         ask("POST custody/findings", network="BTC", id=name, text="an unknown payment", dismissible=True)
     ask("POST custody/findings/remove", network="BTC", id="a")
+    ask("POST custody/unassigned", **btc, txId="stray", address=addresses[2], amount="1", confirmations=2)
     ask("POST custody/lease", network="BTC", holder="host", process=1, seconds=2)
+    cluster.admin("POST", "/admin/v1/networks", {
+        "asset": "ETH", "network": "SEPA", "addressFormat": "iban", "sharedAddress": OWN})
+
+
+def repeat_lost_withdrawal():
+    """Returns the routes that have succeeded."""
+    with Restorable() as cluster:
+        open_money(cluster)
+        made, account = Described(cluster), cluster.customer("ada").account
+        cluster.save()
+        cluster.lose_everything_later()
+        made.ask("POST custody/lease", network="BTC", holder="host", process=1, seconds=60, reconciling=True)
+        made.ask("POST withdrawals/repeat", id="lost", accountId=account, asset="BTC", amount="1", fee="0",
+                 network="BTC", address=COLD)
+        return made.succeeded
 
 
 def trade(cluster, ada):
@@ -138,7 +155,7 @@ def trade(cluster, ada):
 def test_every_route_responds_as_described(described):
     end = described.cluster.admin("POST", "/admin/v1/reports/journal", {})["end"]
     assert described.ask("GET reports/journal", **{"from": 0, "to": end})["lines"]
-    for label in sorted(described.operations.keys() - described.succeeded):
+    for label in sorted(described.operations.keys() - described.succeeded - repeat_lost_withdrawal()):
         response = described.ask(label, described.ada.account)
         assert response and (isinstance(response, str) or next(iter(response.values()))), f"{label} is empty"
 

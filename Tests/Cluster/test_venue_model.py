@@ -60,7 +60,7 @@ class Model:
         self.bots = [venue.customer(name, **FUNDS) for name in ("buyer", "seller")]
         self.founders = [self.sign_up() for _ in range(2)]
         for person in self.founders:
-            self.bank.book(self.bank.add(person, Decimal(5000), person.reference))
+            self.bank.receive(person, 5000 + next(self.count))
             for _ in range(3):
                 self.coins.deposit(person.name, 10)
             self.ether.deposit(person.name, 10, ETHER)
@@ -136,7 +136,7 @@ class Model:
     def transfer(self):
         """A customer pays by bank, with the first reference that the exchange has shown."""
         person = self.random.choice([one for one in self.people.values() if one.reference])
-        self.bank.book(self.bank.add(person, Decimal(100 + next(self.count)), person.reference))
+        self.bank.receive(person, 100 + next(self.count))
 
     def withdraw(self):
         name, amount, key = self.random.choice(self.founders).name, self.amount("0.1"), f"out{next(self.count)}"
@@ -148,7 +148,7 @@ class Model:
     # -- the other systems
 
     def pay(self):
-        self.bank.pay(self.people)
+        self.bank.pay()
 
     def mine(self):
         for _ in range(CONFIRMATIONS + 1):
@@ -233,7 +233,9 @@ class Model:
         self.check_people()
         self.check_coins()
         test_ethereum_model.check_books(self.ether, self.ether_operator)
-        paid = [line.note for line in self.bank.statement if line.amount < 0]
+        self.bank.import_statement()
+        assert self.venue.get("bank/accounts")["accounts"][0]["reconciled"]
+        paid = self.bank.payouts()
         assert len(set(paid)) == len(paid), paid
         self.export()
         received = books(self.receiver.events())

@@ -24,8 +24,8 @@ def finish_restore(model, between):
             continue
         if step["step"] == "access":
             repeat_access(model)
-        elif "bank's statement" in step["remedy"]:
-            model.bank.compare()
+        elif "Import a statement" in step["remedy"]:
+            model.bank.import_statement()
         ok(venue, *shlex.split(re.findall(r"`exctl (.*?)`", step["remedy"])[-1]))
     raise AssertionError(f"the printed remedies do not end: {steps}")
 

@@ -3,7 +3,6 @@
 Not here: the chains (chain, ethereum), the operator's steps after a restore (venue_operator).
 """
 
-import collections
 import contextlib
 import secrets
 from decimal import Decimal
@@ -11,12 +10,11 @@ from decimal import Decimal
 import requests
 from browser import PASSWORD, Browser
 from castle import LIMITS, Refused
-from test_bank import IBAN
+from model_bank import OWN, ModelBank, cents, iban
+from test_exctl import ok
 from test_identity import start_check
 
 BANK = {"asset": "EUR", "network": "SEPA"}
-# A line of the bank's statement. `note` is the payment reference of a credit, and the withdrawal id of a debit.
-Line = collections.namedtuple("Line", "id person amount note")
 
 
 class Person:
@@ -75,59 +73,42 @@ class Bank:
     """The exchange's bank account, and the treasurer who follows "Bank transfers" in the manual."""
 
     def __init__(self, venue):
-        self.venue, self.statement = venue, []
+        # The customer behind each line, by its amount.
+        self.venue, self.bank, self.owners = venue, ModelBank(), {}
         venue.post("assets", name="EUR")
         venue.post("networks", **BANK, addressFormat="iban", deposits=True, withdrawals=True, default=True,
-                   sharedAddress=IBAN, **LIMITS)
+                   sharedAddress=OWN, **LIMITS)
 
-    def add(self, person, amount, note):
-        self.statement.append(Line(f"bank{len(self.statement):04}", person, amount, note))
-        return self.statement[-1]
-
-    def withdrawals(self):
-        return {one["id"]: one for one in self.venue.get("withdrawals?network=SEPA")["withdrawals"]}
-
-    def book(self, line):
-        fields = {**BANK, "amount": str(line.amount), "txId": line.id}
-        try:
-            self.venue.post("deposits/bank", **fields, reference=line.note)
-        except Refused as refusal:
-            assert refusal.status in (400, 404), refusal
-            self.venue.post("deposits/bank", **fields, account=line.person.name)
+    def receive(self, person, amount):
+        self.owners[self.bank.add(amount * 100, person.reference).amount] = person
+        self.import_statement()
 
     def request(self, person, amount, name):
+        self.owners[-amount * 100] = person
         self.venue.post(
-            "withdrawals/request", **BANK, account=person.name, amount=str(amount), fee="0", address=IBAN, id=name)
+            "withdrawals/request", **BANK, account=person.name, amount=str(amount), fee="0", address=iban(1), id=name)
         self.venue.post("withdrawals/approve", id=name)
 
-    def pay(self, people):
+    def pay(self):
         """Pays what Castle shows as approved, trusting it that this is not paid yet."""
-        for name, one in self.withdrawals().items():
-            if one["state"] == "approved":
-                self.venue.post("withdrawals/sent", id=name)
-                self.confirm(self.add(people[one["account"]], -Decimal(one["amount"]), name))
+        if self.venue.get("bank/payouts?stage=export")["total"]:
+            file = self.venue.folder / f"{secrets.token_hex(4)}.xml"
+            ok(self.venue, "bank", "export", "--yes", "--file", file)
+            self.bank.execute(file.read_bytes())
 
-    def confirm(self, line):
-        self.venue.post("withdrawals/sent", id=line.note, txId=line.id)
-        self.venue.post("withdrawals/confirm", id=line.note)
+    def import_statement(self):
+        """Also assigns the lines whose customers Castle has lost."""
+        (file := self.venue.folder / "statement.xml").write_bytes(self.bank.camt())
+        ok(self.venue, "bank", "import", file, "--yes")
+        for item in self.venue.get("unassigned?limit=500")["items"]:
+            if item["asset"] == "EUR":
+                ok(self.venue, "unassigned", "assign", item["id"], "--account", self.owners[cents(item["amount"])].name)
 
-    def compare(self):
-        """Books each line that Castle lacks, and records each paid withdrawal."""
-        known = self.withdrawals()
-        for line in self.statement:
-            found = known.get(line.note) or known.get(line.id)
-            if line.amount > 0:
-                self.book(line)
-            elif not found:
-                self.request(line.person, -line.amount, line.id)
-                self.confirm(line._replace(note=line.id))
-            elif found["state"] != "confirmed":
-                if found["state"] == "requested":
-                    self.venue.post("withdrawals/approve", id=found["id"])
-                self.confirm(line._replace(note=found["id"]))
+    def payouts(self):
+        return [line.amount for line in self.bank.lines if line.amount < 0]
 
     def balance(self, person):
-        return sum(line.amount for line in self.statement if line.person is person)
+        return Decimal(sum(line.amount for line in self.bank.lines if self.owners[line.amount] is person)) / 100
 
 
 class Provider:

@@ -43,7 +43,10 @@ import Testing
       tip: connector.tip, hot: Activity(spends: [spend]), cold: Activity(),
       balances: [.hot: 1, .cold: 1], refills: [spend])
     #expect(connector.holdings(snapshot).map(\.amount) == [Amount.limit, Amount.limit])
-    for id in ["a", "b"] { try connector.keep(.noOwner, id, unowed: Amount.limit, "") }
+    for id in ["a", "b"] {
+      try connector.journal.append(
+        .found(Finding(kind: .noOwner, subject: id, part: "", text: "", unowed: Amount.limit)))
+    }
     (snapshot.hot, snapshot.refills) = (Activity(), [])
     #expect(connector.holdings(snapshot).map(\.amount) == [0, 0])
   }

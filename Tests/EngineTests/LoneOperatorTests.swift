@@ -119,7 +119,25 @@ private struct InsiderCommands {
     let variants: [FundsCommand] = [
       .payOut(named), .setNetwork(exact), .setNetwork(network), .bookTransfer(transfer),
     ]
-    return (funds + variants).map { .funds($0) } + others
+    return (funds + variants).map { .funds($0) } + others + [.books(pick(booksCommands(from, id)))]
+  }
+
+  private func booksCommands(_ account: AccountID, _ id: String) -> [BooksCommand] {
+    let bank = FundsTests.network.bankName
+    let item = UnassignedItem(
+      OutsideTransfer(
+        asset: bank.asset, network: bank.network, transaction: id, output: 0, amount: 10), .reported
+    )
+    return [
+      .importStatement(
+        ImportStatement(BankAccount(bank, day: 20_000, opening: 10), subject: .none, lines: 0)),
+      .report(item, isGone: false), .settle(Settlement(item, to: .account(account))),
+      .settleDebt(SettleDebt(account: account, asset: bank.asset, amount: 10)),
+      .repeatPayment(
+        RequestWithdrawal(
+          account: account, asset: bank.asset, amount: 10, fee: 0, network: bank.network,
+          address: "thief", id: id)),
+    ]
   }
 
   /// Returns a customer's account, one that the insider may have opened, or the fee account.

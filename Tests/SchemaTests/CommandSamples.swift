@@ -56,7 +56,7 @@ extension Sample {
     command("user.\(name)", .users(body), isValid: isValid)
   }
 
-  private static func funds(_ name: String, _ body: FundsCommand, isValid: Bool = true) -> Sample {
+  static func funds(_ name: String, _ body: FundsCommand, isValid: Bool = true) -> Sample {
     command("funding.\(name)", .funds(body), isValid: isValid)
   }
 

@@ -16,7 +16,7 @@ struct Sample: Sendable {
   /// Decodes the input and encodes the result. Returns `nil` if the input is rejected.
   let reencode: @Sendable ([UInt8]) -> [UInt8]?
 
-  static let all = commands + events + replies + rows
+  static let all = commands + events + replies + rows + books
 
   /// Creates a sample. `downgrade` converts the encoding to a layout that is no longer written.
   init<Value: Equatable & Sendable>(

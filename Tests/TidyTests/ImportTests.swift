@@ -35,7 +35,11 @@ import Testing
     ],
     "FIX": ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
     "CustomerAPI": ["Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
-    "Admin": ["Gateway", "Support", "Replica", "Raft", "Market", "Schema", "Wire"],
+    "Banking": ["Gateway", "Schema", "Support", "Wire", "CExpat", "CCSV"],
+    "Admin": [
+      "Banking", "Gateway", "Support", "Replica", "Raft", "Market", "Schema", "Wire",
+      "Synchronization",
+    ],
     "Node": [
       "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
       "CWeb", "Remote", "BinanceAPI", "CustomerAPI", "FIX", "Support",

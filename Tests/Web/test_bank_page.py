@@ -1,6 +1,7 @@
 """A customer deposits and withdraws by bank transfer, and two treasurers handle both in the console."""
 
 from console import Console
+from model_bank import ModelBank
 from money import Owner, open_money
 from people import Operator
 from playwright.sync_api import expect
@@ -11,7 +12,44 @@ from test_retail import look
 OWN, IBAN, HOLDER = "DE89 3704 0044 0532 0130 00", "GB29NWBK60161331926819", "Zoë <b>Lovelace</b>"
 
 
-def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser, desk, venue):
+def approve(console, text):
+    console.go("Reviews")
+    console.press("Approve", console.row("proposals", text))
+    console.confirm("Approve", code=True)
+
+
+def pay_out(console, bank, *shown):
+    """Reviews and exports the withdrawals, and returns the transfers that the bank makes."""
+    console.go("Bank")
+    console.press("Review payouts", console.page)
+    for text in shown:
+        expect(console.dialog).to_contain_text(text)
+    look(console.page, "bank-review")
+    console.confirm("Approve", code=True)
+    console.press("Export payouts", console.page)
+    with console.page.expect_download() as download:
+        console.confirm("Export", code=True)
+    return bank.execute(download.value.path().read_bytes())
+
+
+def import_statement(proposer, approver, content, *shown):
+    proposer.go("Bank")
+    proposer.press("Import statement", proposer.page)
+    for console, verb in ((proposer, "Import"), (approver, "Approve")):
+        if console is approver:
+            console.go("Reviews")
+            console.press("Approve", console.row("proposals", "statement"))
+        console.dialog.get_by_label("Statement file").set_input_files(
+            {"name": "statement", "mimeType": "application/octet-stream", "buffer": content})
+        console.press("Review")
+        for text in shown:
+            expect(console.dialog).to_contain_text(text)
+        look(console.page, "bank-statement")
+        console.confirm(verb, code=True)
+    expect(approver.page.locator(".toast").last).to_contain_text("the books equal the bank’s")
+
+
+def test_treasury_books_a_transfer_by_hand_and_pays_a_withdrawal_with_approval(browser, desk, venue):
     cluster, page = venue.cluster, desk.page
     open_money(cluster)
     venue.change("assets", {"name": "EUR"})
@@ -31,11 +69,6 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     ann.press("Check again", ann.page)
     expect(ann.row("checklist", "The admin token can move")).to_have_count(0)
 
-    def approve(text):
-        ben.go("Reviews")
-        ben.press("Approve", ben.row("proposals", text))
-        ben.confirm("Approve", code=True)
-
     log_in(page, zoe)
     panel, dialog = page.locator(".transfer-form:visible"), page.get_by_role("dialog")
     page.get_by_role("link", name="Wallet").click()
@@ -44,14 +77,14 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     expect(panel).to_contain_text(OWN)
     expect(panel).to_contain_text("Burg <GmbH>")
     look(page, "bank-deposit")
-    ann.go("Reviews")
+    ann.go("Bank")
     ann.press("Book a bank transfer", ann.page)
     ann.fill(Amount="250,50", transaction_id="in-1", Payment_reference=panel.locator("code").last.inner_text().lower())
     look(ann.page, "bank-book")
     ann.press("Review")
     ann.confirm("Book", code=True)
     assert [one["asset"] for one in zoe.send("GET", "deposits")["deposits"]] == ["BTC"]
-    approve(f"Book a bank transfer of 250.5 EUR for {zoe.account}")
+    approve(ben, f"Book a bank transfer of 250.5 EUR for {zoe.account}")
     expect(line(page, "+250.5")).to_contain_text("Credited")
     ann.press("Book a bank transfer", ann.page)
     ann.fill(Amount="250.5", transaction_id="in-1", Customer=zoe.name)
@@ -78,24 +111,11 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     dialog.get_by_label("Authenticator code").fill(zoe.app.code())
     desk.answer()
 
-    ann.press("Review", ann.row("withdrawals", "EUR"))
-    ann.confirm("Approve", code=True)
-    ann.press("Send", ann.row("payments", "EUR"))
-    ann.confirm("Mark as sent", code=True)
-    ann.press("Send", ann.row("payments", "EUR"))
-    ann.submit("Mark as sent", code=True)
-    expect(ann.dialog).to_contain_text("only that operator should pay it")
-    ann.page.keyboard.press("Escape")
-    approve("sent")
-    ann.press("Confirm", ann.row("payments", "EUR"))
-    for text in (IBAN, HOLDER, "100 EUR"):
-        expect(ann.dialog).to_contain_text(text)
-    ann.fill(transaction_id="out-1")
-    look(ann.page, "bank-confirm")
-    ann.confirm("Confirm", code=True)
-    approve("Confirm")
+    bank = ModelBank(clock=venue.clock)
+    bank.add(25_050, id="in-1")
+    assert pay_out(ann, bank, "100", IBAN, HOLDER)[0][:3] == (HOLDER, IBAN, 10_000)
+    import_statement(ann, ben, bank.camt(), "Already booked", "Confirmed payout")
     expect(line(page, "−101")).to_contain_text("Completed")
-    assert zoe.send("GET", "withdrawals")["withdrawals"][0]["txId"] == "out-1"
 
     assert exctl(cluster, "events", "export", "--to", cluster.folder / "events")[0] == 0
     for text in ((cluster.folder / "events").read_text(), str(support.ask("GET", "withdrawals"))):

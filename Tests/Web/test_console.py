@@ -292,13 +292,6 @@ def test_removing_an_operator_lists_the_credentials_that_they_created(browser: B
         console.close()
 
 
-def test_an_incomplete_list_of_untagged_deposits_says_so(console: Console) -> None:
-    answer = {"deposits": [], "next": None, "total": 0, "truncated": True}
-    console.page.route("**/deposits/untagged?*", lambda route: route.fulfill(json=answer))
-    console.go("Reviews")
-    expect(console.page.locator(".untagged")).to_contain_text("Older deposits may be missing")
-
-
 def test_a_finding_of_a_connector_is_shown_and_dismissed(console: Console, cluster: Cluster) -> None:
     stolen = f"transaction {'e' * 64} paid <b>3</b> from the hot wallet, but is not in the journal"
     for name, text in [("theft", stolen), ("locked", "the wallet is locked")]:
@@ -339,22 +332,22 @@ def test_deposits_are_released_returned_and_assigned(console: Console, cluster: 
     console.press("Review")
     console.confirm("Return")
     expect(console.row("payments", "thesender")).to_contain_text("Waiting for a wallet")
-    console.press("Assign", console.row("untagged", "<i>memo</i>"))
+    console.press("Assign", console.row("unassigned", "<i>memo</i>"))
     console.fill(Customer=" TAKER\n")
     console.press("Review")
     expect(console.dialog).to_contain_text("The amount is credited to taker.")
-    console.confirm("Credit customer")
-    console.press("Dismiss", console.row("untagged", "ffffff"))
-    console.fill(Reason="José’s refund – sent")
+    console.confirm("Assign")
+    console.press("Dismiss", console.row("unassigned", "ffffff"))
+    console.fill(Reason="José’s refund – <i>sent</i>;=1+1")
     console.confirm("Dismiss")
-    expect(console.page.locator(".untagged tbody tr")).to_have_count(1)
+    expect(console.page.locator(".unassigned tbody tr")).to_have_count(1)
     console.press("Assign an unlisted deposit", console.page)
     console.fill(Customer="nobody", Transaction="0x" + "D" * 64, Amount="1,5")
     console.press("Review")
     expect(console.dialog.locator(".control", has_text="Customer")).to_contain_text("No such account: nobody.")
     console.fill(Customer="taker")
     console.press("Review")
-    console.confirm("Credit customer")
+    console.confirm("Assign")
     console.search("a" * 64)
     console.row("customers", "Transaction").get_by_role("link", name="taker").click()
     expect(console.row("balances", "ETH")).to_contain_text("18.75")
@@ -362,7 +355,7 @@ def test_deposits_are_released_returned_and_assigned(console: Console, cluster: 
     with console.page.expect_download() as table:
         console.press("Export CSV", console.page)
     exported = table.value.path().read_text(encoding="utf-8-sig")
-    assert "tag=<i>memo</i>;'=1+1" in exported and "José’s refund – sent" in exported
+    assert "José’s refund – <i>sent</i>;'=1+1" in exported
 
 
 def test_settings_change_only_what_was_edited(console: Console, cluster: Cluster) -> None:

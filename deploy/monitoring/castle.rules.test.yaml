@@ -108,6 +108,8 @@ tests:
       - {eval_time: 1h, alertname: CastleDepositsHeld}
       - {eval_time: 1h, alertname: CastleAddressesOut}
       - {eval_time: 1h, alertname: CastleDepositReversed}
+      - {eval_time: 1h, alertname: CastleBankDiffers}
+      - {eval_time: 1h, alertname: CastleMoneyUnassigned}
       - {eval_time: 1h, alertname: CastleWithdrawalsWait}
       - {eval_time: 1h, alertname: CastleNextFailureStopsTrading}
       - {eval_time: 1h, alertname: CastleSlowAnswers}
@@ -302,6 +304,35 @@ tests:
           - exp_labels: {severity: page, job: "castle"}
             exp_annotations: {summary: "Reversed deposits awaiting review: 2."}
       - {eval_time: 17m, alertname: CastleDepositReversed}
+
+  - name: CastleBankDiffers
+    interval: 1m
+    input_series:
+      - {series: 'castle_bank_reconciled{job="castle", instance="n1", asset="EUR", network="SEPA"}', values: "1x4 0x19 1x9"}
+      - {series: 'castle_bank_statement_age_seconds{job="castle", instance="n1", asset="CHF", network="SIC"}', values: "86400x4 500000x19 0x9"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: CastleBankDiffers}
+      - eval_time: 22m
+        alertname: CastleBankDiffers
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", asset: "EUR", network: "SEPA"}
+            exp_annotations: {summary: "No recent statement confirms the books of EUR on SEPA."}
+          - exp_labels: {severity: ticket, job: "castle", asset: "CHF", network: "SIC"}
+            exp_annotations: {summary: "No recent statement confirms the books of CHF on SIC."}
+      - {eval_time: 27m, alertname: CastleBankDiffers}
+
+  - name: CastleMoneyUnassigned
+    interval: 1m
+    input_series:
+      - {series: 'castle_unassigned_items{job="castle", instance="n1"}', values: "0x4 2x69 0x9"}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: CastleMoneyUnassigned}
+      - eval_time: 70m
+        alertname: CastleMoneyUnassigned
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "Transfers without an owner: 2."}
+      - {eval_time: 77m, alertname: CastleMoneyUnassigned}
 
   - name: CastleWithdrawalsWait
     interval: 15s

@@ -233,6 +233,7 @@ struct AccountHandlers: AdminHandlers {
     w.field("time", transfer.time)
     w.field("index", transfer.index)
     switch origin {
+    case .correction(let correction) where correction.original == Debt.reference: break
     case .correction: w.field("reference", "\(CorrectedRecord.correction(transfer.id))")
     case .manual where transfer.amount > 0, .deposit:
       w.field("reference", "\(CorrectedRecord.deposit(transfer.id))")

@@ -6,6 +6,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 import Wire
 
 /// The routes for the journal.
@@ -26,6 +27,43 @@ struct JournalHandlers: AdminHandlers {
         return context.response(outcome, { _, _ in }, { _, _ in })
       }
       return context.response(outcome, { $1.field("end", stamp) }, { _, _ in })
+    }
+  }
+
+  /// Lists the balances of the accounts that follow `?after=ID` as `{accounts, time, next}`. The journal leads from a
+  /// page's `time` to any earlier one.
+  func listBalances() throws(AdminRequestError) -> Action {
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
+    return .reading { model in
+      let (catalog, outside) = (model.catalog, model.balancesOutsideLedger)
+      let page = catalog.directory.accounts(
+        after: after, limit: max(1, min(500, 5_000 / max(1, catalog.assets.count))))
+      let own: [AccountID] = after == nil ? [.custody, .fees, .unassigned, .debts] : []
+      let found = try (own + page.map(\.id)).map { account in
+        let amounts =
+          try model.balances(account).map { ($0.asset, $0.free + $0.locked) }
+          + outside.filter { $0.account == account }.map { ($0.asset, $0.amount) }
+        return (account, Dictionary(amounts, uniquingKeysWith: &+).sorted { $0.key < $1.key })
+      }
+      let rest = { (w: inout JSONWriter) in
+        w.field("time", model.stamp)
+        w.field("next", optional: page.last?.id.value)
+      }
+      return AdminResponse.list("accounts", found, at: model.appliedIndex, rest: rest) { item, w in
+        let info = catalog.directory.account(item.0)
+        w.field("account", item.0.value)
+        w.field("name", info?.name ?? item.0.ledgerName)
+        w.field("parent", optional: info?.parent == .operator ? nil : info?.parent.value)
+        w.key("balances")
+        w.array { w in
+          for (asset, amount) in item.1 {
+            w.object {
+              $0.field("asset", catalog.terms(of: asset).name)
+              $0.field("amount", decimal: amount, scale: catalog.terms(of: asset).scale)
+            }
+          }
+        }
+      }
     }
   }
 

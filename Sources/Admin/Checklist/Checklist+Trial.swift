@@ -29,8 +29,15 @@ extension Checklist {
           reserve.holding == nil
             ? "\(missing) \(name) are owed, but no wallet is reported."
             : "The wallets hold \(missing) \(name) less than is owed.",
-          "See `exctl report totals`. Report or refill the wallets, or debit what was credited without a deposit."
+          "See `exctl report totals`. Import a bank statement, report or refill the wallets, "
+            + "or debit what was credited without a deposit."
         )
+      }
+      for bank in reserve.banks where !bank.isReconciled && !bank.isImporting {
+        add(
+          .danger, .reserves,
+          "The books of \(name) on \(bank.account.name.network) differ from the bank's statement.",
+          "See `exctl bank status`.")
       }
       if reserve.capacityUsed >= Reserve.capacityWarning {
         add(

@@ -71,9 +71,44 @@ struct RestoreHandlers: AdminHandlers {
     }
     let confirm = ConfirmRestore(
       epoch: catalog.restore.epoch, step: step, network: network, note: note)
-    return context.write(.funds(.custody(.confirmRestore(confirm)))) { _, w in
+    let write = context.write(.funds(.custody(.confirmRestore(confirm)))) { _, w in
       w.field("step", "\(step)")
       w.field("network", network)
     }
+    guard step == .network, catalog.networks.hasBank(named: network),
+      catalog.holdsWithdrawals(on: network)
+    else {
+      return write
+    }
+    return .gather({ (model, place: QueuePlace?) in
+      let page = model.unassignedItems(after: place, limit: 1_000)
+      return ListPage(
+        items: page.items.filter { $0.transfer.network == network && $0.transfer.amount < 0 },
+        next: page.next)
+    }) { payments, model in
+      try Self.obstacle(on: network, payments: payments.count, model).map {
+        .fail(AdminFailure(409, $0, code: "restored"))
+      } ?? write
+    }
+  }
+
+  /// Returns why the statements of a bank network cannot rule out a lost payout yet.
+  private static func obstacle(on network: String, payments: Int, _ model: ReadModel) throws
+    -> String?
+  {
+    let (states, resumed) = (
+      try model.reconciliations().filter { $0.account.name.network == network },
+      model.catalog.restore.resumedAt
+    )
+    if let old = states.first(where: { $0.account.completeUntil <= resumed }) {
+      return
+        "the statements of \(network) are complete only until \(CivilTime.text(old.account.completeUntil)) UTC; "
+        + "import one that ends after \(CivilTime.text(resumed)) UTC"
+    }
+    if !states.isEmpty, payments > 0 {
+      return "\(payments) payment(s) on \(network) have no owner; see 'exctl unassigned list'"
+    }
+    return states.allSatisfy(\.isReconciled)
+      ? nil : "the books of \(network) differ from the bank's; see 'exctl bank status'"
   }
 }

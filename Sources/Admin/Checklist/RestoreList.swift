@@ -56,8 +56,8 @@ extension Catalog {
     let confirm = "`exctl restore confirm network \(network)`"
     let remedy =
       networks.hasBank(named: network)
-      ? "Book each line of the bank's statement that Castle lacks, and record each paid withdrawal with its bank id. "
-        + "Then run \(confirm)."
+      ? "Import a statement that ends after the restore, and assign its unknown payments. Check that the bank has no "
+        + "pending batch, and run \(confirm)."
       : "Run `excustody reconcile`. With another connector, compare the chain with Castle, and run \(confirm)."
     return RestoreItem(
       step: .network, network: network,

@@ -80,7 +80,8 @@ struct ResealHandlers: AdminHandlers {
                 AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
           let pass = try ResealPass(after: key, user, in: model, vault, context.secrets)
-          let done = Action.respond(Self.response(pass, secret))
+          let response = Action.respond(Self.response(pass, secret))
+          let done = pass.isLast ? reencryptItems(then: response) : response
           let rehash = Command.users(.identity(.reseal(pass.identities)))
           let rest = pass.identities.isEmpty ? done : context.submit(rehash) { _, _ in done }
           if pass.moved == Reseal() { return rest }
@@ -89,6 +90,25 @@ struct ResealHandlers: AdminHandlers {
           return .respond(AdminResponse.unreadable)
         }
       }, failure: AdminResponse.error(AdminFailure(503, "the stored state could not be read")))
+  }
+
+  private func reencryptItems(then done: Action) -> Action {
+    .gather({ (model, place: QueuePlace?) in
+      let page = model.unassignedItems(after: place, limit: 200)
+      let renewed = page.items.compactMap { item -> UnassignedItem? in
+        var new = item
+        new.details = context.secrets.renewed(item.details) ?? item.details
+        return new == item ? nil : new
+      }
+      return ListPage(items: renewed, next: page.next)
+    }) { items, _ in store(items[...], then: done) }
+  }
+
+  private func store(_ items: ArraySlice<UnassignedItem>, then done: Action) -> Action {
+    guard case let part = items.prefix(BooksCommand.resealedMax), !part.isEmpty else { return done }
+    return context.later().submit(.books(.reseal(Array(part)))) { _, _ in
+      store(items.dropFirst(part.count), then: done)
+    }
   }
 
   private static func response(_ pass: ResealPass, _ secret: SecretName) -> Response {

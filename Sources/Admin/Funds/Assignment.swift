@@ -60,12 +60,24 @@ struct Assignment: Sendable {
       try UntaggedDeposit.conflict(with: funds, evenIfDismissed: evenIfDismissed, records, model)
     }
     let (id, oldID) = (id, oldID)
+    // A connector's item has the connector's spelling.
+    for spelling in spellings.dropFirst() {
+      var other = funds
+      other.id = self.id(of: spelling, output)
+      if let failure = try UntaggedDeposit.conflict(
+        with: other, evenIfDismissed: evenIfDismissed, [], model)
+      {
+        return failure
+      }
+    }
     let (own, old) = (found.filter { $0.id == id }, found.filter { $0.id == oldID })
     let records = own.isEmpty ? old.filter { $0["exactId"].isEmpty } : own
     if let failure = try conflict(records) { return failure }
     // A new report under the exact id must not hide that the transfer was refunded.
     if let failure = try conflict(old), failure.code == "dismissed" { return failure }
-    guard network.isBank, output != 0, records.isEmpty, try !model.isDepositBooked(id) else {
+    guard network.isBank, output != 0, records.isEmpty, model.unassignedItem(id) == nil,
+      try !model.isDepositBooked(id) && !model.isItemClosed(id)
+    else {
       return nil
     }
     return AdminFailure(

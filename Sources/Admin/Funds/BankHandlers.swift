@@ -94,8 +94,9 @@ struct BankHandlers: AdminHandlers {
       return AdminResponse.error(
         AdminFailure(
           409,
-          "\(transfer.transaction) is already booked for \(owner), with other details; check the id, or if that "
-            + "booking was wrong, correct \(CorrectedRecord.deposit(id))"))
+          "\(transfer.transaction) is already booked for \(owner), with other details; check the id; a statement "
+            + "corrects a wrong amount, and for a wrong customer, correct \(CorrectedRecord.deposit(id))"
+        ))
     }
     return repeated(old, model)
   }
@@ -151,13 +152,22 @@ struct BankHandlers: AdminHandlers {
 extension AdminContext {
   /// Writes `holder` for a withdrawal to a bank account, if the caller may see it.
   func writeHolder(of withdrawal: Withdrawal, _ model: ReadModel, to w: inout JSONWriter) {
+    if let name = holder(of: withdrawal, model) { w.field("holder", name) }
+  }
+
+  func holder(of withdrawal: Withdrawal, _ model: ReadModel) -> String? {
     guard !withdrawal.holder.isEmpty,
       (try? require(anyOf: [.approveWithdrawal, .settleWithdrawal])) != nil,
       !isConnector
-        || model.connectorBindings().allow(connector, on: withdrawal.network),
-      let vault, let owner = model.catalog.directory.user(owning: withdrawal.account),
-      let cipher = PersonalDataCipher(try? model.secrets(of: owner.id), vault)
-    else { return }
-    w.field("holder", cipher.text(withdrawal.holder))
+        || model.connectorBindings().allow(connector, on: withdrawal.network)
+    else { return nil }
+    // The return of an unassigned item has no customer whose key could protect the name.
+    if withdrawal.account == .custody {
+      return secrets.open(withdrawal.holder).map { String(decoding: $0, as: UTF8.self) }
+    }
+    guard let vault, let owner = model.catalog.directory.user(owning: withdrawal.account) else {
+      return nil
+    }
+    return PersonalDataCipher(try? model.secrets(of: owner.id), vault)?.text(withdrawal.holder)
   }
 }

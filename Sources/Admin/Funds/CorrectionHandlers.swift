@@ -92,6 +92,15 @@ struct CorrectionHandlers: AdminHandlers {
     else {
       throw AdminFailure(400, "from must be \(names(original.payers)) for \(request.original)")
     }
+    if from == .fees, request.to == .custody, !original.payers.contains(.fees),
+      try model.correction(request.id) == nil,
+      catalog.behaviour >= Behaviour.books
+    {
+      throw AdminFailure(
+        400,
+        "omit from to recall \(request.original); the part that the customer cannot cover becomes a debt"
+      )
+    }
     if let recipients = original.recipients, request.to != .fees, !recipients.contains(request.to) {
       throw AdminFailure(400, "to must be \(names(recipients)) for \(request.original)")
     }
@@ -120,6 +129,9 @@ struct CorrectionHandlers: AdminHandlers {
     case .correction(let id):
       guard let earlier = try model.correction(id) else {
         throw AdminFailure(404, "no such correction: \(id.prefix(64))")
+      }
+      guard earlier.original != Debt.reference else {
+        throw AdminFailure(400, "\(id.prefix(64)) belongs to a debt; see 'exctl debt list'")
       }
       // Only a deposit can go to anybody. Other corrections can only be undone.
       let isFree = try earlier.to > .fees && Self.firstDeposit(of: earlier, model) != nil
@@ -178,10 +190,7 @@ struct CorrectionHandlers: AdminHandlers {
   /// Explains what the engine would reject only after the approvals, or not check at all.
   private func check(_ correction: Correction, _ model: ReadModel) throws {
     let catalog = model.catalog
-    let (name, scale) = catalog.terms(of: correction.asset)
-    func text(_ amount: Int64) -> String {
-      "\(CommandFields.decimal(amount, scale: scale)) \(name)"
-    }
+    func text(_ amount: Int64) -> String { catalog.text(amount, of: correction.asset) }
     let left = try model.amountLeft(for: correction)
     guard correction.amount <= left else {
       let earlier =
@@ -193,11 +202,14 @@ struct CorrectionHandlers: AdminHandlers {
         code: "exceeds")
     }
     let free = try model.balances(correction.from).first { $0.asset == correction.asset }?.free ?? 0
-    guard correction.from == .custody || correction.amount <= free else {
+    guard
+      correction.from == .custody || correction.amount <= free
+        || Self.mayLeaveDebt(correction, catalog)
+    else {
       let remedy =
         correction.from == .fees
         ? "deposit to the fee account first"
-        : "cancel its orders and withdrawals, or let the fee account pay the rest"
+        : "cancel its orders and withdrawals, or correct a smaller amount"
       throw AdminFailure(
         409,
         "amount exceeds the free balance of \(catalog.accountName(correction.from)), \(text(free)); \(remedy)",
@@ -219,6 +231,12 @@ struct CorrectionHandlers: AdminHandlers {
         "deposits need verification level \(level); until \(recipient) has reached it, move the funds to the fee "
           + "account", code: "level")
     }
+  }
+
+  /// Whether the part that the payer cannot cover becomes a debt.
+  private static func mayLeaveDebt(_ correction: Correction, _ catalog: Catalog) -> Bool {
+    catalog.behaviour >= Behaviour.books && correction.from >= .firstCustomer
+      && !correction.original.hasPrefix("trade-")
   }
 
   private static func write(_ correction: Correction, _ catalog: Catalog, to w: inout JSONWriter) {

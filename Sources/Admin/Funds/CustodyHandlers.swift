@@ -123,27 +123,29 @@ struct CustodyHandlers: AdminHandlers {
   /// Returns `{id, state, accountId, confirmations, needed}`.
   func reportDeposit() throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
-    let report = try context.readBody { fields throws(AdminFailure) in
-      let asset = try context.asset(in: &fields)
-      let isGone = try fields.optionalFlag("gone") ?? false
-      let range = 0...Int64(UInt32.max)
-      let confirmations = try fields.optionalInteger("confirmations", in: range)
-      guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
-      let network = try fields.networkName()
-      let id = try fields.word("txId", 1...CommandCodec.Limit.address)
-      let terms = context.catalog.network(asset.id, network)
-      return ReportDeposit(
-        network: network,
-        transaction: terms?.normalised(transaction: id) ?? id,
-        output: try fields.output() ?? 0,
-        address: try fields.word("address", 1...CommandCodec.Limit.address),
-        tag: try fields.word("tag", 0...CommandCodec.Limit.address),
-        asset: asset.id, amount: try fields.amount(in: context.catalog.unit(of: asset)),
-        confirmations: UInt32(confirmations ?? 0), isGone: isGone)
-    }
+    let report = try context.readBody(depositReport)
     guard report.isGone else { return submit(report) }
     // An assigned deposit that is dropped must not return to the queue as confirmed.
     return note(report, ifKnown: true) { _ in submit(report) }
+  }
+
+  func depositReport(_ fields: inout AdminFields) throws(AdminFailure) -> ReportDeposit {
+    let asset = try context.asset(in: &fields)
+    let isGone = try fields.optionalFlag("gone") ?? false
+    let range = 0...Int64(UInt32.max)
+    let confirmations = try fields.optionalInteger("confirmations", in: range)
+    guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
+    let network = try fields.networkName()
+    let id = try fields.word("txId", 1...CommandCodec.Limit.address)
+    let terms = context.catalog.network(asset.id, network)
+    return ReportDeposit(
+      network: network,
+      transaction: terms?.normalised(transaction: id) ?? id,
+      output: try fields.output() ?? 0,
+      address: try fields.word("address", 1...CommandCodec.Limit.address),
+      tag: try fields.word("tag", 0...CommandCodec.Limit.address),
+      asset: asset.id, amount: try fields.amount(in: context.catalog.unit(of: asset)),
+      confirmations: UInt32(confirmations ?? 0), isGone: isGone)
   }
 
   private func submit(_ report: ReportDeposit) -> Action {
@@ -182,7 +184,7 @@ struct CustodyHandlers: AdminHandlers {
     }
   }
 
-  /// Queues a deposit without a valid tag for review. The connector gets the rejection only once it is recorded.
+  /// Lists a deposit without a valid tag as unassigned. The connector gets the rejection only once it is recorded.
   private func noteUntagged(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .addressUnknown else { return nil }
     let rejected = AdminResponse.rejected(rejection)
@@ -198,13 +200,39 @@ struct CustodyHandlers: AdminHandlers {
     _ report: ReportDeposit, ifKnown: Bool = false, then: @escaping @Sendable (UInt64?) -> Action
   ) -> Action {
     .withState { model in
-      guard try UntaggedDeposit.isQueued(report, model) else { return then(nil) }
-      return UntaggedDeposit.scan().run { records, model in
-        guard let note = UntaggedDeposit.note(of: report, ifKnown: ifKnown, records, model) else {
+      guard let item = try UntaggedDeposit.item(of: report, model) else { return then(nil) }
+      return UntaggedDeposit.scan(ids: [item.id]).run { records, model in
+        let (known, hasItems) = (
+          UntaggedDeposit.latest(records).first, model.catalog.behaviour >= Behaviour.books
+        )
+        guard
+          try !ifKnown || known != nil || model.unassignedItem(item.id) != nil
+            || model.deposit(item.id) != nil
+        else {
           return then(nil)
         }
-        return context.submit(.users(.note(note))) { _, index in then(index) }
+        var commands: [Command] = []
+        if !hasItems || report.isGone || known != nil,
+          let note = UntaggedDeposit.note(
+            of: item, isGone: report.isGone, known: known, model.catalog)
+        {
+          commands.append(.users(.note(note)))
+        }
+        if hasItems, known?.isDismissed != true {
+          commands.append(.books(.report(item, isGone: report.isGone)))
+        }
+        return submit(commands[...], then: then)
       }
+    }
+  }
+
+  private func submit(
+    _ commands: ArraySlice<Command>, after index: UInt64? = nil,
+    then: @escaping @Sendable (UInt64?) -> Action
+  ) -> Action {
+    guard let command = commands.first else { return then(index) }
+    return context.submit(command) { _, index in
+      submit(commands.dropFirst(), after: index, then: then)
     }
   }
 

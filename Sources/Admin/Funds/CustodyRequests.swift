@@ -148,4 +148,10 @@ extension Catalog {
   func terms(of id: AssetID) -> (name: String, scale: Int) {
     (asset(id)?.name ?? String(id.value), Int(asset(id)?.scale ?? 0))
   }
+
+  /// Formats an amount for a message.
+  func text(_ amount: Int64, of asset: AssetID) -> String {
+    let (name, scale) = terms(of: asset)
+    return "\(CommandFields.decimal(signed: amount, scale: scale)) \(name)"
+  }
 }

@@ -21,7 +21,7 @@ struct DailyReserve {
 
   init(_ reserve: Reserve, _ catalog: Catalog, at time: Int64) {
     (day, asset) = (time / microsecondsPerDay, catalog.terms(of: reserve.asset).name)
-    due = Int64(clamping: Int128(reserve.owed) + Int128(reserve.uncredited))
+    due = Int64(clamping: reserve.due)
     held = Int64(clamping: Int128(reserve.holding?.amount ?? 0) + Int128(reserve.inFlight))
   }
 

@@ -51,10 +51,15 @@ struct FundsHandlers: AdminHandlers {
     if deposit {
       guard networks.contains(where: { !$0.sharedAddress.isEmpty }) else { return book(nil) }
       return UntaggedDeposit.scan().run { records, model in
-        let isReported = UntaggedDeposit.latest(records).contains {
+        // The engine checks the listed items, but not those that are dropped or dismissed.
+        let ids = networks.map {
+          UntaggedDeposit.id(network: $0.name, transaction: transaction, output: 0)
+        }
+        let isRecorded = UntaggedDeposit.latest(records).contains {
           $0["asset"] == asset.name
             && ($0.id == funds.id || TransactionID.normalised($0["transaction"]) == transaction)
         }
+        let isReported = try isRecorded || (ids + [funds.id]).contains(where: model.isItemClosed)
         guard try isReported && !model.isDepositBooked(funds.id) else { return book(nil) }
         return conflict(
           "a connector has reported \(funds.id) without a valid tag; assign it on the console's Reviews page"
@@ -64,11 +69,18 @@ struct FundsHandlers: AdminHandlers {
     guard !networks.isEmpty else { return book(nil) }
     let shared = SharedBankID(funds.id, asset: asset.id, withdrawal: nil)
     return .withState(failure: AdminResponse.notRead) { model in
-      if let paid = try shared.withdrawal(of: account.id, model), try !model.isDebitBooked(funds.id)
+      if let paid = try shared.withdrawals(of: account.id, model).first?.id,
+        try !model.isDebitBooked(funds.id)
       {
         return conflict(
           "\(funds.id) has paid withdrawal \(paid) of \(account.name), which debits the account; "
             + "for a further payment in that transaction, use another id")
+      }
+      // The engine would reject it only after the approvals.
+      if networks.allSatisfy({ model.bankAccount($0.bankName) != nil }),
+        try !model.isDebitBooked(funds.id)
+      {
+        return .respond(AdminResponse.rejected(.debitedByStatement))
       }
       return networks.contains(where: \.isBank) ? shared.warning(then: book) : book(nil)
     }

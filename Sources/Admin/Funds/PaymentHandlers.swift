@@ -130,13 +130,28 @@ struct PaymentHandlers: AdminHandlers {
     let (payment, command) = try context.readBody { fields throws(AdminFailure) in
       try Self.command(state, &fields)
     }
-    guard !payment.transaction.isEmpty, context.catalog.networks.contains(where: \.isBank) else {
+    guard context.catalog.networks.contains(where: \.isBank) else {
       return submit(command, payment, warning: nil)
     }
     return .withState(failure: AdminResponse.notRead) { model in
       guard let paid = try model.withdrawal(payment.id),
         model.catalog.network(paid.asset, paid.network)?.isBank == true
       else { return submit(command, payment, warning: nil) }
+      // The engine would reject these only after the approvals.
+      if model.catalog.behaviour >= Behaviour.books,
+        paid.state == .approved || paid.isExported && paid.state.isOpen
+      {
+        return .respond(AdminResponse.rejected(.paidInBatch))
+      }
+      guard !payment.transaction.isEmpty else { return submit(command, payment, warning: nil) }
+      if paid.state.isOpen, !context.isConnector,
+        try model.debit(payment.transaction)?.account == paid.account
+      {
+        let problem =
+          "\(payment.transaction) is already debited to this account by hand; refund the withdrawal with 'exctl "
+          + "withdrawal fail', or give the id of its own payment"
+        return .fail(AdminFailure(409, problem, code: "debited"))
+      }
       return SharedBankID(payment.transaction, asset: paid.asset, withdrawal: paid.id).warning {
         submit(command, payment, warning: $0)
       }

@@ -5,6 +5,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 /// The routes for the queues of open withdrawals and deposits.
 struct QueueHandlers: AdminHandlers {
@@ -27,18 +28,23 @@ struct QueueHandlers: AdminHandlers {
       else { return AdminResponse.unreadable }
       return AdminResponse.list(
         "withdrawals", items, at: model.appliedIndex, rest: { page.write(total: total, to: &$0) }
-      ) { withdrawal, w in
-        let isReversed = model.hasOpenReversal(withdrawal.account)
-        FundsHandlers.write(withdrawal, model.catalog, to: &w)
-        context.writeHolder(of: withdrawal, model, to: &w)
-        w.field("bank", model.catalog.network(withdrawal.asset, withdrawal.network)?.isBank == true)
-        w.field("depositReversed", isReversed)
-        w.field("restoreHold", model.catalog.holdsWithdrawals(on: withdrawal.network))
-        w.key("causes")
-        w.array { w in
-          for cause in Self.causes(withdrawal, isReversed, model.catalog) { w.string(cause) }
-        }
-      }
+      ) { Self.write($0, model, context, to: &$1) }
+    }
+  }
+
+  static func write(
+    _ withdrawal: Withdrawal, _ model: ReadModel, _ context: AdminContext, to w: inout JSONWriter
+  ) {
+    let isReversed = model.hasOpenReversal(withdrawal.account)
+    FundsHandlers.write(withdrawal, model.catalog, to: &w)
+    context.writeHolder(of: withdrawal, model, to: &w)
+    w.field("bank", model.catalog.network(withdrawal.asset, withdrawal.network)?.isBank == true)
+    w.field("exported", withdrawal.isExported)
+    w.field("depositReversed", isReversed)
+    w.field("restoreHold", model.catalog.holdsWithdrawals(on: withdrawal.network))
+    w.key("causes")
+    w.array { w in
+      for cause in causes(withdrawal, isReversed, model.catalog) { w.string(cause) }
     }
   }
 

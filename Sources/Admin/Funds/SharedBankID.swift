@@ -33,13 +33,13 @@ struct SharedBankID: Sendable {
     }
   }
 
-  /// Returns the id of another withdrawal of the account that was sent under this transaction id.
-  func withdrawal(of account: AccountID, _ model: ReadModel) throws -> String? {
-    try model.withdrawals(account, limit: Self.withdrawalsMax).first {
+  /// Returns the account's other withdrawals that were sent under this transaction id.
+  func withdrawals(of account: AccountID, _ model: ReadModel) throws -> [Withdrawal] {
+    try model.withdrawals(account, limit: Self.withdrawalsMax).filter {
       // The note of a confirmation may stand for the transaction id.
       ($0.state == .sent || $0.state == .confirmed)
         && isShared($0, $0.transaction.isEmpty ? $0.note : $0.transaction)
-    }?.id
+    }
   }
 
   private func isShared(_ other: Withdrawal?, _ id: String) -> Bool {
@@ -50,7 +50,7 @@ struct SharedBankID: Sendable {
 
   private func other(_ model: ReadModel) throws -> String? {
     for account in model.accounts(matching: .transaction, transaction) {
-      if let other = try withdrawal(of: account, model) { return "withdrawal \(other)" }
+      if let other = try withdrawals(of: account, model).first { return "withdrawal \(other.id)" }
     }
     for proposal in try model.proposals() where proposal.end > model.stamp {
       let (id, proposed): (String, String)

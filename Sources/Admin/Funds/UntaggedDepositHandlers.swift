@@ -1,7 +1,7 @@
-// UntaggedDepositHandlers: lists, assigns and dismisses deposits that arrived at a shared address without a valid tag.
+// UntaggedDepositHandlers: lists and assigns deposits without an owner by their transaction ids, even unreported ones.
 //
 // Invariant: the booking has the id of the on-chain deposit, so one output is assigned at most once.
-// Not here: their audit records (UntaggedDeposit), other manual bookings (FundsHandlers).
+// Not here: their audit records (UntaggedDeposit), all unassigned items (UnassignedHandlers).
 
 import Gateway
 import Market
@@ -17,51 +17,31 @@ struct UntaggedDepositHandlers: AdminHandlers {
   func list() throws(AdminRequestError) -> Action {
     let page = try context.offsetPage()
     return UntaggedDeposit.scan().run { records, model in
-      let (all, isTruncated) = (
-        try UntaggedDeposit.queue(records, model), records.count > UntaggedDeposit.recordsMax
-      )
-      let rest: (inout JSONWriter) -> Void = { w in
-        page.write(total: all.count, isComplete: !isTruncated, to: &w)
-        w.field("truncated", isTruncated)
+      try context.withQueue(of: records, model) { queued, _ in
+        Self.respond(page, queued: queued, isTruncated: records.count > UntaggedDeposit.recordsMax)
       }
-      let response = AdminResponse.list(
-        "deposits", page.of(all), at: model.appliedIndex, rest: rest
-      ) {
-        deposit, w in
-        w.field("id", deposit.id)
-        w.field("asset", deposit["asset"])
-        w.field("amount", deposit["amount"])
-        w.field("network", deposit["network"])
-        w.field("txId", deposit["transaction"])
-        w.field("output", deposit.output)
-        w.field("tag", deposit["tag"])
-        w.field("confirmed", deposit["status"] == "confirmed")
-        w.field("reportedAt", deposit.reportedAt)
-      }
-      return .respond(response)
     }
   }
 
-  /// Removes a deposit from the list without moving funds: `{id, note?}` -> `{id, dismissed}`.
-  func dismiss() throws(AdminRequestError) -> Action {
-    let (id, reason) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note())
-    }
-    return UntaggedDeposit.scan(ids: [id]).run { records, model in
-      guard try !UntaggedDeposit.queue(records, model).isEmpty else {
-        let problem = "no untagged deposit has the id \(id); it may have been assigned or dismissed"
-        return .respond(AdminResponse.error(AdminFailure(404, problem)))
+  private static func respond(_ page: OffsetPage, queued: [UnassignedItem], isTruncated: Bool)
+    -> Action
+  {
+    .gather({ (model, place: QueuePlace?) in
+      let found = model.unassignedItems(after: place, limit: 1_000)
+      return ListPage(
+        items: found.items.filter { $0.reason == .reported && $0.transfer.amount > 0 },
+        next: found.next)
+    }) { listed, model in
+      let rest = { (w: inout JSONWriter) in
+        page.write(total: queued.count + listed.count, isComplete: !isTruncated, to: &w)
+        w.field("truncated", isTruncated)
       }
-      let note = AuditNote(
-        subject: .untaggedDeposits, action: UntaggedDeposit.dismissAction,
-        details: "id=\(id) note=\(CommandFields.escaped(reason))")
-      guard note.isValid else {
-        return .respond(AdminResponse.error(AdminFailure(400, "note is too long; shorten it")))
-      }
-      return context.write(.users(.note(note))) { _, w in
-        w.field("id", id)
-        w.field("dismissed", true)
-      }
+      return .respond(
+        AdminResponse.list("deposits", page.of(queued + listed), at: model.appliedIndex, rest: rest)
+        {
+          UnassignedHandlers.write($0, model.catalog, to: &$1)
+          $1.field("reportedAt", $0.listedAt)
+        })
     }
   }
 
@@ -84,9 +64,11 @@ struct UntaggedDepositHandlers: AdminHandlers {
       if let conflict = try assignment.conflict(with: funds, found, model) {
         return .respond(AdminResponse.error(conflict))
       }
-      let isOrdinary = terms.isBank || model.catalog.behaviour >= Behaviour.checkedOperators
-      guard try isOrdinary && !model.isDepositBooked(funds.id) else {
-        return try submit(funds, to: account.name, model)
+      guard try !model.isDepositBooked(funds.id) else {
+        return submit(repeating: funds, to: account.name)
+      }
+      guard terms.isBank || model.catalog.behaviour >= Behaviour.checkedOperators else {
+        return .fail(AdminContext.behaviourTooOld)
       }
       guard funds.amount >= terms.depositMin else {
         let problem = "amount is below the network's depositMin; lower that, or return the deposit"
@@ -100,17 +82,8 @@ struct UntaggedDepositHandlers: AdminHandlers {
     }
   }
 
-  /// Books a manual movement, as behaviour version 23 does, or repeats one.
-  private func submit(_ funds: ManualMovement, to account: String, _ model: ReadModel) throws
-    -> Action
-  {
-    if let level = model.catalog.directory.missingDepositLevel(funds.account, at: context.time),
-      try !model.isDepositBooked(funds.id)
-    {
-      let problem =
-        "deposits need verification level \(level); assign this one when \(account) has reached it"
-      return .respond(AdminResponse.error(AdminFailure(409, problem, code: "level")))
-    }
+  /// Repeats an assignment that an earlier version has booked as a manual movement.
+  private func submit(repeating funds: ManualMovement, to account: String) -> Action {
     let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
     return context.submit(
       .deposit(funds),

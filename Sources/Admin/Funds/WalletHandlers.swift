@@ -14,9 +14,8 @@ struct WalletHandlers: AdminHandlers {
 
   // MARK: Holdings
 
-  /// Compares the wallets' holdings with the amounts owed, and returns `{"holdings": [{asset, held, owed, fees,
-  /// inFlight, uncredited, arrears, missing, short, reported, toldAt, wallets}]}`. Without a wallet report, `held`
-  /// and `toldAt` are 0.
+  /// Compares the wallets' holdings with the amounts owed, and returns `{holdings}` (`ServiceSchemas.holding`). Without
+  /// a wallet report, `held` and `toldAt` are 0.
   func listHoldings() throws(AdminRequestError) -> Action {
     .reading { model in
       AdminResponse.list("holdings", try model.reserves(), at: model.appliedIndex) { reserve, w in
@@ -28,6 +27,11 @@ struct WalletHandlers: AdminHandlers {
         w.field("inFlight", decimal: reserve.inFlight, scale: scale)
         w.field("uncredited", decimal: reserve.uncredited, scale: scale)
         w.field("arrears", decimal: reserve.arrears, scale: scale)
+        w.field("unassigned", decimal: reserve.unassigned, scale: scale)
+        w.field("unassignedPayments", decimal: reserve.unassignedPayments, scale: scale)
+        w.field("debts", decimal: reserve.debts, scale: scale)
+        w.field("debtsUncovered", decimal: reserve.unborne, scale: scale)
+        w.field("reconciled", reserve.banks.allSatisfy(\.isReconciled))
         w.field("missing", decimal: reserve.missing, scale: scale)
         w.field("short", reserve.missing > 0)
         w.field("reported", reserve.holding != nil)
@@ -95,7 +99,9 @@ struct WalletHandlers: AdminHandlers {
     return .withState { model in
       let isDue = try DailyReserve.isDue(asset.id, model, at: context.time)
       return context.submit(.funds(command)) { _, index in
-        isDue ? DailyReserve.record(asset.id, context) { respond(index) } : respond(index)
+        isDue
+          ? context.withItems { _ in DailyReserve.record(asset.id, context) { respond(index) } }
+          : respond(index)
       }
     }
   }

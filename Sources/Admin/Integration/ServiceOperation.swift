@@ -100,6 +100,27 @@ struct ServiceOperation: Sendable {
       ["from": .time, "to": .time, "after": .text],
       returns: page("lines", ServiceSchemas.journalLine)),
     get(
+      "reports/balances",
+      "List the balances of consecutive accounts, as they are at the page's time", ["after": index],
+      returns: .object([
+        "accounts": .list(
+          .object([
+            "account": .integer(), "name": .text, "parent": .nullable(.integer()),
+            "balances": .list(.object(["asset": .text, "amount": .decimal])),
+          ])), "time": .time, "next": .nullable(.integer()),
+      ])),
+    get(
+      "bank/accounts", "Compare each bank account with the books",
+      returns: list(
+        "accounts",
+        .object([
+          "asset": .text, "network": .text, "iban": .text, "firstDay": .nullable(.text),
+          "lastDay": .nullable(.text),
+          "closing": .text, "inTransit": .text, "overdue": .integer(), "difference": .text,
+          "reconciled": .flag,
+          "latePayouts": .integer(), "layout": .text, "busy": .flag,
+        ]))),
+    get(
       "accounts/{account}/statement",
       "Export a statement; X-Castle-Next has the query of the next page",
       [
@@ -119,6 +140,27 @@ struct ServiceOperation: Sendable {
       "deposits", "List the pending deposits, newest first",
       ["review": .choice(Review.names), "or": .choice(["level"]), "limit": count],
       returns: list("deposits", ServiceSchemas.deposit)),
+    get(
+      "custody/unassigned", "Sum the confirmed deposits that are listed as unassigned",
+      returns: list("totals", .object(["asset": .text, "network": .text, "amount": .decimal]))),
+    post(
+      "custody/unassigned", "List a transfer that belongs to no account",
+      [
+        "network": .text, "asset": .text, "txId": .text, "output?": index, "address": .text,
+        "tag?": .text,
+        "amount": .decimal, "confirmations?": index, "gone?": .flag, "outgoing?": .flag,
+        "accountId?": count,
+      ], returns: .object(["id": .text, "listed": .flag])),
+    post(
+      "withdrawals/repeat", "Claim a paid withdrawal whose request or approval a restore has lost",
+      [
+        "id": .text, "accountId": count, "asset": .text, "amount": .decimal, "fee": .decimal,
+        "network": .text,
+        "address": .text,
+      ],
+      returns: .object([
+        "id": .text, "state": .text, "agreed": .integer(), "needed": .integer(), "repeated": .flag,
+      ])),
     get(
       "custody/addresses", "Count the unused deposit addresses",
       returns: list("stock", .object(["network": .text, "unused": .integer()]))),

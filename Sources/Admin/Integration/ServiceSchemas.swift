@@ -84,7 +84,9 @@ enum ServiceSchemas {
 
   static let holding = JSONSchema.object([
     "asset": .text, "held": .decimal, "owed": .decimal, "fees": .decimal, "inFlight": .decimal,
-    "uncredited": .decimal,
+    "uncredited": .decimal, "unassigned": .decimal, "unassignedPayments": .decimal,
+    "debts": .decimal,
+    "debtsUncovered": .decimal, "reconciled": .flag,
     "arrears": .decimal, "missing": .decimal, "short": .flag, "reported": .flag, "toldAt": .time,
     "wallets": .list(
       .object([

@@ -6,6 +6,7 @@
 // Not here: the routes (AdminRoutes); the listener, `/metrics` and `/health` (Node); command
 // execution (Engine).
 
+import Banking
 import Gateway
 import Market
 import Schema
@@ -14,6 +15,8 @@ import Wire
 /// A node's admin API. Every node accepts every request.
 public struct AdminAPI: Sendable {
   public static let prefix = "/admin/v1/"
+  /// The only route whose body is a file.
+  static let uploadRoute = "bank/statements"
   /// The minimum token length, in bytes.
   public static let tokenBytesMin = 16
   /// The timeout of an admin command, in microseconds.
@@ -47,6 +50,34 @@ public struct AdminAPI: Sendable {
     return parts.count == 2 && parts[0].lowercased() == scheme ? parts[1] : nil
   }
 
+  private static func bearer(
+    of request: HTTPRequest, _ catalog: Catalog, _ secrets: SecretBox, at time: Int64
+  ) -> Substring? {
+    credentials(request, scheme: "bearer")
+      ?? ConsoleTicket.token(of: request, secrets, at: time, catalog.directory)
+  }
+
+  /// Returns the maximum size of an upload, which is 0 for an unknown sender, or `nil` if the request is no upload.
+  public func uploadLimit(of head: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64)
+    -> Int?
+  {
+    guard head.method == "POST", head.path == Self.prefix + Self.uploadRoute else { return nil }
+    let bearer = Self.bearer(of: head, catalog, secrets, at: time)
+    let login = bearer.flatMap { SessionToken($0) }.flatMap {
+      authenticator?.login($0, catalog.directory, at: time)
+    }
+    return isAdminToken(bearer) || login != nil ? BankStatement.bytesMax : 0
+  }
+
+  /// Returns the error for an upload that exceeds its `uploadLimit`.
+  public static func rejection(ofUpload limit: Int) -> Response {
+    guard limit > 0 else {
+      return unauthorized("your session has expired or was ended: log in again", code: "login")
+    }
+    return AdminResponse.error(
+      AdminFailure(413, "the file is larger than \(limit >> 20) MiB; download a shorter period"))
+  }
+
   /// Returns the action for a request. `time` is cluster time in microseconds. `isRetry` is true
   /// after a `.barrier`, when the catalog is at least as new as the request.
   public func handle(
@@ -57,9 +88,7 @@ public struct AdminAPI: Sendable {
       return .exchange(action)
     }
     var caller = AdminCaller.token
-    let bearer =
-      Self.credentials(request, scheme: "bearer")
-      ?? ConsoleTicket.token(of: request, secrets, at: time, catalog.directory)
+    let bearer = Self.bearer(of: request, catalog, secrets, at: time)
     if !isAdminToken(bearer) {
       guard let authenticator, let token = bearer.flatMap({ SessionToken($0) }) else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))

@@ -181,11 +181,13 @@ extension AdminContext {
     case (.roleMissing, .token): Self.operatorRequired
     case (.behaviourRefused, _)
     where ![AdminAPI.prefix + "behaviour", AdminAPI.prefix + "level"].contains(request.path):
-      AdminFailure(
-        409, "this request needs a newer behaviour version; run 'exctl settings behaviour'")
+      Self.behaviourTooOld
     default: nil
     }
   }
+
+  static let behaviourTooOld = AdminFailure(
+    409, "this request needs a newer behaviour version; run 'exctl settings behaviour'")
 
   static let operatorRequired = AdminFailure(
     403, "this requires an operator: log in instead of using the admin token", code: "person")
@@ -198,7 +200,7 @@ extension Command {
   fileprivate var skipsProof: Bool {
     switch self {
     case .cancelAllOrders, .setBehaviour, .users(.note), .users(.setSecret), .users(.reseal),
-      .users(.identity(.reseal)), .users(.issueLink):
+      .users(.identity(.reseal)), .users(.issueLink), .funds(.books(.reseal)):
       true
     default: false
     }
@@ -208,7 +210,7 @@ extension Command {
   /// (`PasskeyRequest`).
   fileprivate var needsVerification: Bool {
     switch self {
-    case .withdraw, .requestWithdrawal, .funds(.correct), .users(.recover): true
+    case .withdraw, .requestWithdrawal, .funds(.correct), .funds(.books), .users(.recover): true
     case .createKey(let create): create.permissions.contains(.withdraw)
     case .funds(.custody(.reviewDeposit(let review))): review.action == .return
     case .moveWithdrawal(let move): move.state == .approved

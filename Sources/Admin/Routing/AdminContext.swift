@@ -31,6 +31,7 @@ final class AdminContext: Sendable {
   let caller: AdminCaller
   let authenticator: OperatorAuthenticator?
   let vault: Vault?
+  private let created = ContinuousClock.now
 
   init(
     request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
@@ -45,6 +46,17 @@ final class AdminContext: Sendable {
     self.caller = caller
     self.authenticator = authenticator
     self.vault = vault
+  }
+
+  /// Returns the context for a step of a long request, whose commands need a new deadline.
+  func later(body: [UInt8]? = nil) -> AdminContext {
+    var request = request
+    request.body = body ?? request.body
+    return AdminContext(
+      request: request, catalog: catalog, secrets: secrets, status: status,
+      time: time + Int64(created.duration(to: .now) / .microseconds(1)), isFresh: isFresh,
+      caller: caller,
+      authenticator: authenticator, vault: vault)
   }
 
   // MARK: Names
@@ -75,8 +87,10 @@ final class AdminContext: Sendable {
   }
 
   /// Resolves the `asset` field, ignoring case. The catalog must be up to date.
-  func asset(in fields: inout AdminFields) throws(AdminFailure) -> AssetInfo {
-    let name = PlainText.trimmed(try fields.text("asset"))
+  func asset(in fields: inout AdminFields, named field: String = "asset") throws(AdminFailure)
+    -> AssetInfo
+  {
+    let name = PlainText.trimmed(try fields.text(field))
     guard let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name))
     else {
       throw AdminFailure(404, "no such asset: \(name.prefix(64))")

@@ -9,7 +9,7 @@ import Schema
 
 extension AdminRoute {
   /// Every route. Paths are relative to `AdminAPI.prefix`.
-  static let all: [AdminRoute] = [cluster, markets, accounts, funds, users].flatMap { $0 }
+  static let all: [AdminRoute] = [cluster, markets, accounts, funds, books, users].flatMap { $0 }
 
   private static let cluster: [AdminRoute] = [
     route("GET", "status", [.viewStatus], NodeHandlers.showStatus),
@@ -116,7 +116,7 @@ extension AdminRoute {
     route("POST", "deposits/return", [.returnDeposit], DepositReviewHandlers.payBack),
     route("POST", "deposits/assign", [.bookFunds], UntaggedDepositHandlers.assign),
     route("GET", "deposits/untagged", [.viewFunds], UntaggedDepositHandlers.list),
-    route("POST", "deposits/dismiss", [.holdDeposit], UntaggedDepositHandlers.dismiss),
+    route("POST", "deposits/dismiss", [.bookFunds], UnassignedHandlers.dismiss),
     route("GET", "withdrawals", [.viewFunds], FundsHandlers.listWithdrawals),
     route("POST", "withdrawals", [.bookFunds], FundsHandlers.bookWithdrawal),
     route("GET", "withdrawals/queue", [.viewFunds], QueueHandlers.listWithdrawals),
@@ -143,6 +143,9 @@ extension AdminRoute {
     route("POST", "custody/addresses/retire", [.retireAddresses], CustodyHandlers.retireAddresses),
     route("GET", "custody/deposits", [.viewFunds], CustodyHandlers.listDeposits),
     route("POST", "custody/deposits", [.runConnector], CustodyHandlers.reportDeposit),
+    route("GET", "custody/unassigned", [.viewFunds], OwnerlessHandlers.listTotals),
+    route("POST", "custody/unassigned", [.runConnector], OwnerlessHandlers.report),
+    route("POST", "withdrawals/repeat", [.runConnector], OwnerlessHandlers.repeatWithdrawal),
     route("GET", "custody/holdings", [.viewFunds, .viewReports], WalletHandlers.listHoldings),
     route("POST", "custody/holdings", [.runConnector], WalletHandlers.reportHolding),
     route("POST", "custody/holdings/remove", [.manageWallets], WalletHandlers.removeHolding),
@@ -162,6 +165,28 @@ extension AdminRoute {
     route("POST", "reports/journal", [.viewJournal], JournalHandlers.open),
     route("GET", "reports/journal", [.viewJournal], JournalHandlers.list),
     route("GET", "reports/finance", [.viewReports], FinanceHandlers.showReport),
+    route("GET", "reports/balances", [.viewJournal], JournalHandlers.listBalances),
+    route("POST", "reports/customers", [.exportCustomers], ExportHandlers.listCustomers),
+    route("POST", "reports/orders", [.exportOrders], ExportHandlers.listOrders),
+  ]
+
+  private static let books: [AdminRoute] = [
+    route("GET", "bank/accounts", [.viewFunds, .viewReports], BankAccountHandlers.list),
+    route("POST", AdminAPI.uploadRoute, [.prepareBankWork], StatementHandlers.upload),
+    route("GET", "bank/transit", [.viewFunds], BankAccountHandlers.listTransit),
+    route("POST", "bank/transit/undo", [.bookFunds], BankAccountHandlers.undo),
+    route("GET", "bank/payouts", [.viewFunds], PayoutHandlers.list),
+    route("POST", "bank/payouts/approve", [.approveWithdrawal], PayoutHandlers.approve),
+    route("POST", "bank/payouts/export", [.exportPayouts], PayoutHandlers.export),
+    route("GET", "bank/batches", [.viewFunds], BatchHandlers.list),
+    route("GET", "bank/batches/{n}", [.viewFunds], BatchHandlers.show),
+    route("GET", "bank/batches/{n}/file", [.exportPayouts], BatchHandlers.file),
+    route("GET", "unassigned", [.viewFunds], UnassignedHandlers.list),
+    route("POST", "unassigned/assign", [.bookFunds], UnassignedHandlers.assign),
+    route("POST", "unassigned/return", [.bookFunds], UnassignedHandlers.payBack),
+    route("GET", "debts", [.viewFunds], DebtHandlers.list),
+    route("POST", "debts/settle", [.bookFunds], DebtHandlers.settle),
+    route("POST", "debts/write-off", [.bookFunds], DebtHandlers.writeOff),
   ]
 
   private static let users: [AdminRoute] = [

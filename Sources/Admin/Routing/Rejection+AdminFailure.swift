@@ -25,7 +25,7 @@ extension Rejection {
     case .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull, .symbolsFull,
       .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull, .proposalsFull,
       .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull, .connectorsFull,
-      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull, .unassignedItemsFull:
       AdminFailure(409, "the exchange has reached \(limitText); see 'Limits' in the manual")
     case .invalidDefinition:
       AdminFailure(400, "a value in the request is outside its allowed range")
@@ -111,6 +111,36 @@ extension Rejection {
         "a connector has sent this withdrawal, so it can fail only if that connector's finding says so, and must then not "
           + "be confirmed; see 'exctl connector findings'. If the connector is lost for good, stop it and close its service first",
         code: "connector")
+    case .notInBooks:
+      AdminFailure(
+        404, "no such unassigned item, booking in transit or debt; it may be settled already")
+    case .booksChanged:
+      AdminFailure(
+        409, "the books have changed since this was prepared; check them, and repeat it",
+        code: "changed")
+    case .bankBusy:
+      AdminFailure(
+        409, "an import, review or export of this bank account is running; retry shortly",
+        code: "busy")
+    case .listedAsUnassigned:
+      AdminFailure(
+        409, "this transaction is listed as unassigned; settle it with 'exctl unassigned'",
+        code: "unassigned")
+    case .paidInBatch:
+      AdminFailure(
+        409,
+        "a payout to a bank is sent with 'exctl bank export', and confirmed by 'exctl bank import'",
+        code: "batch")
+    case .debitedByStatement:
+      AdminFailure(
+        409,
+        "only a bank statement debits this asset; import it, and assign the line with 'exctl unassigned'",
+        code: "statement")
+    case .destinationRefused:
+      AdminFailure(
+        409,
+        "the item's direction, asset, amount or state does not fit this record; see 'exctl unassigned list'",
+        code: "destination")
     case .correctionExceeds:
       AdminFailure(409, "the corrections of this record would exceed its amount", code: "exceeds")
     case .correctionProposed:

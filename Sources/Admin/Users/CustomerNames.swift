@@ -43,7 +43,7 @@ struct CustomerNames {
       let halves = pair.split(separator: "=", maxSplits: 1)
       var name: String?
       if halves.count == 2, let id = UInt64(halves[1]) {
-        if ["account", "from", "to", "parent"].contains(halves[0]) {
+        if ["account", "from", "to", "parent", "payer"].contains(halves[0]) {
           name = model.catalog.accountName(AccountID(id))
         } else if halves[0] == "person" {
           name = user(UserID(id))

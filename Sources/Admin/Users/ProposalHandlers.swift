@@ -5,6 +5,7 @@
 // run.
 // Not here: which commands need approval (Schema's Privilege), running them (Engine).
 
+import Banking
 import Gateway
 import Market
 import Schema
@@ -62,6 +63,12 @@ struct ProposalHandlers: AdminHandlers {
     // A deposit may have been dropped or dismissed since it was proposed.
     return .withState { model in
       let proposal = try model.proposals().first { $0.number == number }
+      if case .importStatement = proposal?.command.books {
+        let problem =
+          "a statement is approved with your own download of it: on the Bank page, or with 'exctl bank import FILE "
+          + "--approve \(number)'"
+        return .fail(AdminFailure(409, problem, code: "statement"))
+      }
       guard case .funds(.bookTransfer(let transfer)) = proposal?.command else { return write() }
       return UntaggedDeposit.check(
         transfer, since: try model.record(number)?.stamp ?? 0, then: write)
@@ -78,9 +85,19 @@ struct ProposalHandlers: AdminHandlers {
       withdrawal: try command.withdrawalID.flatMap { try model.withdrawal($0) },
       reversal: try command.reversalID.flatMap { try model.reversal($0) },
       deposit: try command.depositID.flatMap { try model.deposit($0) })
+    if case .settle(let settlement) = command.books,
+      let item = model.unassignedItem(settlement.item)
+    {
+      fields.add(item, settledBy: settlement)
+      if (try? context.require(anyOf: [.decide])) != nil {
+        let details = ItemDetails(bytes: context.secrets.open(item.details))
+        fields.add(optional: "party", PlainText.trimmed("\(details.name) \(details.iban)"))
+        fields.add(optional: "text", details.text)
+      }
+    }
     for (name, value) in fields.all {
       guard let id = UInt64(value) else { continue }
-      if ["account", "to", "parent"].contains(name) {
+      if ["account", "to", "parent", "payer"].contains(name) {
         fields.add(name + "Name", catalog.accountName(AccountID(id)))
       } else if name == "person", let authenticator = context.authenticator,
         let user = catalog.directory.user(UserID(id))
@@ -114,7 +131,7 @@ struct ProposalHandlers: AdminHandlers {
       guard let other = try model.deposit(review.id)?.similarDeposit.flatMap(model.deposit) else {
         break
       }
-      let amount = Self.text(other.amount, of: other.asset, catalog)
+      let amount = catalog.text(other.amount, of: other.asset)
       fields.add(
         "similarTo", "\(other.transaction), \(amount) for \(catalog.accountName(other.account))")
     case .funds(.correct(let correction)):
@@ -125,15 +142,10 @@ struct ProposalHandlers: AdminHandlers {
       }
       fields.add(
         "leftToCorrect",
-        Self.text(try model.amountLeft(for: correction), of: correction.asset, catalog))
+        catalog.text(try model.amountLeft(for: correction), of: correction.asset))
     default: break
     }
     return fields
-  }
-
-  private static func text(_ amount: Int64, of asset: AssetID, _ catalog: Catalog) -> String {
-    let (name, scale) = catalog.terms(of: asset)
-    return "\(CommandFields.decimal(amount, scale: scale)) \(name)"
   }
 
   private func addLocks(of id: UserID, to fields: inout CommandFields, _ model: ReadModel) throws {

@@ -18,7 +18,7 @@ enum AccountQueries {
       let balances = try model.balances(account.id)
       let rates = highestRates(try model.feeStanding(account.id, at: now), model.catalog)
       let directory = model.catalog.directory
-      let isLocked = directory.isLocked(account.id)
+      let isLocked = directory.isLocked(account.id) || !model.debts(of: account.id).isEmpty
       let mayTrade = !isLocked && !directory.lacksTradeLevel(account.id, at: now)
       let changed = try model.lastChange(account.id) ?? account.createdAt
       return .json(capacity: 640 + 96 * model.catalog.assets.count) {

@@ -1,8 +1,8 @@
 // BitcoinConnector+Deposits: supplies deposit addresses, and reports the payments that they receive.
 //
 // Invariants: an address is given to Castle at most once, even by a restored wallet; every receipt outside the change
-// addresses is reported to its owner, belongs to a payment, or has a finding; a deposit is reported again whenever it
-// loses confirmations or disappears.
+// addresses is reported to its owner, belongs to a payment, or is listed as unassigned; a deposit is reported again
+// whenever it loses confirmations or disappears.
 // Not here: crediting once, and reversals (Castle).
 
 /// The last report of a deposit to Castle.
@@ -25,8 +25,10 @@ struct ReportedDeposit: Equatable {
   /// Returns whether Castle must hear that the transaction now has `current` confirmations.
   func isOutdated(by current: Int64?, needed: Int64) -> Bool {
     if outcome == .rejected { return true }
-    guard current != confirmations, outcome != .unassigned else { return false }
-    guard outcome == .settled, let current, let confirmations else { return true }
+    guard current != confirmations else { return false }
+    guard outcome == .settled || outcome == .unassigned, let current, let confirmations else {
+      return true
+    }
     return min(current, confirmations) < needed
   }
 }
@@ -68,7 +70,7 @@ extension BitcoinConnector {
       }
       if reported[key]?.isOutdated(by: receipt.confirmations, needed: needed) ?? true {
         let isReported = try attempt("deposit \(key)", .deposit, subject: receipt.transaction) {
-          reported[key] = try report(reportable(receipt), key)
+          reported[key] = try report(receipt, key)
         }
         if reported[key] == nil { reported[key] = ReportedDeposit(outcome: .rejected) }
         if !isReported, !journal.state.isAccepted(.deposit, receipt.transaction) {
@@ -157,16 +159,23 @@ extension BitcoinConnector {
   }
 
   private func report(_ receipt: Receipt, _ key: String) throws -> ReportedDeposit {
-    var result = ReportedDeposit(confirmations: receipt.confirmations, outcome: .settled)
+    let sent = try reportable(receipt)
+    var result = ReportedDeposit(confirmations: sent.confirmations, outcome: .settled)
     let name = "deposit \(key) of \(Amount.text(receipt.transfer.amount))"
     do {
-      let (id, state) = try castle.report(receipt)
+      let (id, state) = try castle.report(sent)
       if state == "pending" { result.outcome = .pending(id: id) }
       if reported[key]?.outcome != result.outcome {
         Log.info("\(name): its state in Castle is \(state)")
       }
     } catch let error as CustodyError where error.kind == .rejected(status: 404) {
-      if try !chain.isChange(receipt.transfer.address) { result.outcome = .unassigned }
+      guard try !chain.isChange(receipt.transfer.address) else { return result }
+      result = ReportedDeposit(confirmations: receipt.confirmations, outcome: .unassigned)
+      if !hasFinding(ownerless: receipt), try castle.list(receipt),
+        reported[key]?.outcome != .unassigned
+      {
+        Log.info("\(name): its address belongs to no account, so it is listed as unassigned")
+      }
     } catch let error as CustodyError
       where error.kind == .rejected(status: 409) && receipt.confirmations == nil
     {
@@ -177,18 +186,11 @@ extension BitcoinConnector {
     return result
   }
 
-  /// Keeps a finding while a deposit's address belongs to no account.
+  /// Removes an earlier release's finding once its deposit is gone or has an owner.
   private func checkOwner(of receipt: Receipt, _ outcome: ReportedDeposit.Status) throws {
-    let (id, part, address) = (
-      receipt.transaction, String(receipt.output), receipt.transfer.address
-    )
-    guard outcome != .rejected else { return }
-    guard outcome == .unassigned, let depth = receipt.confirmations else {
-      return try resolve(.noOwner, id, part: part)
+    guard outcome != .rejected, outcome != .unassigned || receipt.confirmations == nil else {
+      return
     }
-    try keep(
-      .noOwner, id, part: part, unowed: depth > 0 ? receipt.transfer.amount : 0,
-      "deposit \(receipt.key) paid \(Amount.text(receipt.transfer.amount)) to \(address), which belongs to no "
-        + "account; find its owner, and once it is confirmed, credit it with 'exctl deposit'")
+    try resolve(.noOwner, receipt.transaction, part: String(receipt.output))
   }
 }

@@ -58,7 +58,7 @@ extension BitcoinConnector {
       gauges.balances["", default: [:]][wallet.rawValue] = amount
     }
     gauges.height = snapshot.tip.height
-    let holdings = holdings(snapshot)
+    let holdings = holdings(snapshot, listed: try castle.listedDeposits()[settings.asset] ?? 0)
     let now = HTTPClientRequest.now()
     if let last = reportedHoldings, last.holdings == holdings, last.height == snapshot.tip.height,
       now - last.time < Holding.repeatSeconds
@@ -71,11 +71,14 @@ extension BitcoinConnector {
     reportedHoldings = (holdings, snapshot.tip.height, now)
   }
 
-  func holdings(_ snapshot: Snapshot) -> [Holding] {
+  /// - Parameter listed: the sum of the unassigned deposits, which Castle counts itself.
+  func holdings(_ snapshot: Snapshot, listed: Units = 0) -> [Holding] {
     func pendingFee(_ spend: Spend) -> Units {
       spend.confirmations < needed && !bookedFees.contains(spend.transaction) ? spend.fee : 0
     }
-    var (held, inFlight) = ([snapshot.balances[.hot] ?? 0, -unowed(in: snapshot.hot)], [Units]())
+    var (held, inFlight) = (
+      [snapshot.balances[.hot] ?? 0, -unowed(in: snapshot.hot), -listed], [Units]()
+    )
     for spend in snapshot.hot.spends {
       let orders = journal.state.payments(of: spend.transaction).map(\.order)
       if !orders.isEmpty { held.append(pendingFee(spend)) }
@@ -99,7 +102,7 @@ extension BitcoinConnector {
   }
 
   /// Returns the sum of the deposits that the wallets' balances include, but that Castle does not count: those that
-  /// lack confirmations or an owner, and those whose report it rejects.
+  /// lack confirmations, and those whose report it rejects.
   private func unowed(in hot: Activity) -> Units {
     // The balance includes the unmined outputs of the wallet's own transactions.
     let own = Set(hot.spends.map(\.transaction))
@@ -111,8 +114,9 @@ extension BitcoinConnector {
       case .pending: return report.confirmations ?? 0 < needed
       case .rejected: return !journal.state.isAccepted(.deposit, receipt.transaction)
       case .unassigned:
-        // Once it is mined, its finding has the amount.
-        return receipt.confirmations == 0
+        // Its item or its finding has the amount.
+        return hasFinding(ownerless: receipt)
+          ? receipt.confirmations == 0 : report.confirmations ?? 0 < needed
       case .settled: return false
       }
     }

@@ -215,11 +215,16 @@ extension BitcoinConnector {
     case .waiting, .mined:
       if !isDebited {
         let verb = status == .waiting ? "is being paid" : "was paid"
-        let byHand =
-          "once its transaction is confirmed, debit the account with 'exctl withdrawal create'; if the transaction is "
-          + "neither mined nor in the mempool, see 'Rule out lost transactions' in the manual"
+        var output: Receipt?
+        if case .mined(let version, let depth) = status, depth >= needed,
+          let index = version.outputs[id]
+        {
+          output = Receipt(transaction: version.id, output: index, transfer: payment.order.transfer)
+          output?.confirmations = depth
+        }
+        let current = try repeatIfLost(payment.order, of: settings.asset, withdrawal).map(respelled)
         finding = try missingDebit(
-          payment.order, of: settings.asset, withdrawal, verb, byHand: byHand
+          payment.order, of: settings.asset, current, verb, payment: output
         ).map { (.undebited, $0) }
       }
       if case .mined = status, isDebited { return }

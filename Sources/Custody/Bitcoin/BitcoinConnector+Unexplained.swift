@@ -43,6 +43,27 @@ extension BitcoinConnector {
           + (isEvicted ? " (it left the mempool, but can still be mined)" : "")
           + "; all payments stop until this is settled")
     }
+    for spend in snapshot.hot.possibleSpends + snapshot.hot.conflicted {
+      try listUnknownOutputs(of: spend)
+    }
+  }
+
+  private func listUnknownOutputs(of spend: Spend) throws {
+    let known = journal.state.transactions[spend.transaction].map { Set($0.outputs.values) } ?? []
+    for (output, transfer) in spend.transfers.sorted(by: { $0.key < $1.key })
+    where transfer.amount > 0 {
+      var payment = Receipt(transaction: spend.transaction, output: output, transfer: transfer)
+      let isUnknown = spend.confirmations >= needed && !known.contains(output)
+      // These coins have not left the wallets.
+      if isUnknown,
+        try chain.owns(transfer.address, .hot)
+          || settings.cold != nil && chain.owns(transfer.address, .cold)
+      {
+        continue
+      }
+      payment.confirmations = isUnknown ? spend.confirmations : nil
+      try list(payment: payment, of: settings.asset, finding: (.unknownPayment, spend.transaction))
+    }
   }
 
   /// Keeps a finding if Castle has booked the fee of a transaction that is not on the chain.

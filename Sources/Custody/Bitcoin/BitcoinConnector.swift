@@ -52,6 +52,7 @@ final class BitcoinConnector: ChainConnector {
   var bookedFees: Set<String> = []
   var reportedHoldings: (holdings: [Holding], height: Int64, time: Double)?
   var unsentAddresses: [String] = []
+  var listedPayments: [String: Bool] = [:]
   /// The withdrawals that wait for more to join their batch, and the rounds for which the first has waited.
   var gathered: (ids: Set<String>, rounds: Int) = ([], 0)
   /// The block at which a consolidation was last considered.

@@ -184,6 +184,7 @@ extension EthereumConnector {
 
   /// Reports all addresses with a key as the hot wallet. A payment counts until it is final, so none is in flight.
   func reportHoldings() throws {
+    let listed = try castle.listedDeposits()
     let holdings = settings.assets.map { asset in
       func held(_ address: EthereumAddress?) -> Wei {
         address.map { state[$0][asset.name].held } ?? 0
@@ -193,14 +194,14 @@ extension EthereumConnector {
       let uncounted = unowed.values.filter { $0.asset == asset.name }.map {
         min($0.amount, held($0.to))
       }
-      let hot = max(0, parts.values.sum - uncounted.sum)
+      let hot = asset.units(max(0, parts.values.sum - uncounted.sum)) - (listed[asset.name] ?? 0)
       parts["cold"] = settings.cold.map(held)
       gauges.balances[asset.name] = parts.mapValues { asset.units($0) }
       // The cold wallet is always reported, because Castle would keep its last figure.
       return [
-        Holding(wallet: .hot, amount: asset.units(hot), address: "\(settings.chainID):\(keys.hot)"),
+        Holding(wallet: .hot, amount: max(0, hot), address: "\(settings.chainID):\(keys.hot)"),
         Holding(
-          wallet: .cold, amount: asset.units(held(settings.cold)),
+          wallet: .cold, amount: max(0, asset.units(held(settings.cold)) + min(0, hot)),
           address: settings.cold.map { "\(settings.chainID):\($0)" }),
       ]
     }

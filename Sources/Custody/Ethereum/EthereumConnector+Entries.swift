@@ -32,6 +32,7 @@ extension EthereumConnector {
     let unknown = try Set(entries.filter { try findUnknown(in: $0, payments($0)) }.map(\.id))
     var change = EthereumRecord()
     for entry in entries.sorted(by: { ($0.height, $0.id) < ($1.height, $1.id) }) {
+      try listUnknownPayments(in: entry, payments(entry))
       let results = try [
         bookFee(of: entry), settle(payments(entry), by: entry), !unknown.contains(entry.id),
       ]
@@ -61,13 +62,10 @@ extension EthereumConnector {
 
   /// Returns whether the entry uses the exchange's keys or funds in a way that still needs an explanation.
   private func findUnknown(in entry: ChainEntry, _ payments: [NoncePayment]) throws -> Bool {
-    var spent = entry.movements.filter { keys.hasKey($0.from) }
+    let spent = try unknownMovements(in: entry, payments)
     var problem: String?
     if let origin = entry.origin, keys.hasKey(origin.sender) {
-      if try origin.isInternal
-        || payments.contains(where: { try isIntended($0.order, $0.asset, by: entry) })
-      {
-        spent.removeAll { ($0.from, $0.asset) == (origin.sender, origin.intent?.asset) }
+      if try isExplained(entry, payments) {
         try findShortPayment(in: entry, origin)
         try findFailedTransfer(in: entry, origin)
       } else {
@@ -88,6 +86,37 @@ extension EthereumConnector {
       "transaction \(entry.id) \(problem), but is not in the journal, so all payments stop; find out who made it"
     )
     return !journal.state.isAccepted(.unknownPayment, entry.id)
+  }
+
+  private func isExplained(_ entry: ChainEntry, _ payments: [NoncePayment]) throws -> Bool {
+    try entry.origin?.isInternal == true
+      || payments.contains { try isIntended($0.order, $0.asset, by: entry) }
+  }
+
+  private func unknownMovements(in entry: ChainEntry, _ payments: [NoncePayment]) throws
+    -> [Movement]
+  {
+    let origin = try isExplained(entry, payments) ? entry.origin : nil
+    return entry.movements.filter {
+      keys.hasKey($0.from) && ($0.from, $0.asset) != (origin?.sender, origin?.intent?.asset)
+    }
+  }
+
+  private func listUnknownPayments(in entry: ChainEntry, _ payments: [NoncePayment]) throws {
+    let unknown = try unknownMovements(in: entry, payments)
+    for movement in entry.movements
+    where keys.hasKey(movement.from) && !keys.hasKey(movement.to) && movement.to != settings.cold {
+      var payment = try receipt(of: movement, in: entry)
+      payment.confirmations = unknown.contains(movement) ? 1 : nil
+      try list(payment: payment, of: movement.asset, finding: (.unknownPayment, entry.id))
+    }
+  }
+
+  func receipt(of movement: Movement, in entry: ChainEntry) throws -> Receipt {
+    let units = try settings.asset(named: movement.asset).units(movement.amount)
+    let transfer = Transfer(
+      address: movement.to.description, amount: castle.rounded(units, of: movement.asset))
+    return Receipt(transaction: entry.id, output: movement.output, transfer: transfer)
   }
 
   private func findShortPayment(in entry: ChainEntry, _ origin: Origin) throws {
@@ -131,11 +160,8 @@ extension EthereumConnector {
   /// Returns whether the deposit needs no more work. Until then, nothing is collected from its address.
   private func report(_ movement: Movement, of entry: ChainEntry) throws -> Bool {
     let (asset, part) = (try settings.asset(named: movement.asset), String(movement.output))
-    let transfer = Transfer(
-      address: movement.to.description,
-      amount: castle.rounded(asset.units(movement.amount), of: asset.name))
-    var receipt = Receipt(transaction: entry.id, output: movement.output, transfer: transfer)
-    let (key, height) = (receipt.key, state.position?.height)
+    var receipt = try receipt(of: movement, in: entry)
+    let (key, height, transfer) = (receipt.key, state.position?.height, receipt.transfer)
     if transfer.amount == 0 || known.deposits.contains(receipt)
       || journal.state.isAccepted(.noOwner, entry.id, part)
     {
@@ -159,10 +185,12 @@ extension EthereumConnector {
       } catch let error as CustodyError where error.kind == .rejected(status: 404) {
         // A customer who got this address later would receive the deposit.
         try castle.retire(transfer.address)
-        try keep(
-          .noOwner, entry.id, part: part,
-          "deposit \(key) paid \(asset.text(movement.amount)) to \(movement.to), which belongs to no account; find its "
-            + "owner, and credit it with 'exctl deposit --id \(entry.id.dropFirst(2))'")
+        if !hasFinding(ownerless: receipt) {
+          try castle.list(receipt, of: asset.name)
+          Log.info(
+            "deposit \(key): its address belongs to no account, so it is listed as unassigned")
+          isSettled = true
+        }
       }
       reportedAt[key] = height
     }

@@ -76,9 +76,14 @@ extension EthereumConnector {
     {
       return
     }
-    let byHand = "debit it with 'exctl withdrawal create'"
+    let current = try repeatIfLost(payment.order, of: payment.asset, withdrawal)
+    if current != withdrawal { work[id] = current }
+    var output = try entry.movements.first { $0.from == keys.hot }.map {
+      try receipt(of: $0, in: entry)
+    }
+    output?.confirmations = 1
     if let problem = try missingDebit(
-      payment.order, of: payment.asset, withdrawal, "\(payment.asset) was paid", byHand: byHand)
+      payment.order, of: payment.asset, current, "\(payment.asset) was paid", payment: output)
     {
       return note(.undebited, id, "\(payment.name): \(problem)")
     }

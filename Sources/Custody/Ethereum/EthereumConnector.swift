@@ -16,6 +16,7 @@ final class EthereumConnector: ChainConnector {
   var findings: [Finding] = []
   var gauges = Gauges()
   var unsentAddresses: [String] = []
+  var listedPayments: [String: Bool] = [:]
   /// The highest block seen.
   var head = LatestBlock()
   /// The work list of the current round, by id.

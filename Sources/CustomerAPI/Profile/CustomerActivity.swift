@@ -18,7 +18,7 @@ struct CustomerActivity {
     "withdrawal.approved", "withdrawal.rejected", "withdrawal.cancelled", "withdrawal.sent",
     "withdrawal.confirmed", "withdrawal.failed", "withdrawal.book", "deposit.book",
     "deposit.credited", "deposit.gone", "transfer", "correction.debit", "correction.credit",
-    RecoverUser.action,
+    "debt.open", "debt.repay", "debt.settle", "debt.writeOff", RecoverUser.action,
   ]
 
   private static let fields: Set<Substring> = [

@@ -21,7 +21,7 @@ struct AccountState {
   var windowsTag = RowTag()
   // Placed here to fill the padding after `windowsTag`. Space matters because there can be a million accounts.
   var usesDiscount = false
-  /// Whether the owner is currently barred from trading.
+  /// Whether the owner's state or a debt bars the account from trading.
   var isLocked = false
   /// Whether this is a sub-account, to which the parent's lock also applies.
   var isChild = false
@@ -99,6 +99,8 @@ struct AccountTable: ~Copyable {
   private(set) var keyStates = Slab<KeyState>(capacity: 64)
   private(set) var accountIDs = SerialIDs()
   private var keyIDs = SerialIDs()
+  /// The main accounts that have a debt, and whether their owners' state locks them too. It is never iterated.
+  private var debtors: [AccountIndex: Bool] = [:]
   /// The account and key definitions.
   private let register: AccountRegister
 
@@ -159,13 +161,7 @@ struct AccountTable: ~Copyable {
 
   /// Returns all keys of an account and of its sub-accounts, including revoked ones.
   func keys(under index: AccountIndex) -> [KeyInfo] {
-    var keys = register.keys(of: id(index))
-    var child = links[Int(index)].newestChild
-    while child != .absent {
-      keys += register.keys(of: id(child))
-      child = links[Int(child)].sibling
-    }
-    return keys
+    family(of: index).flatMap { register.keys(of: id($0)) }
   }
 
   /// Returns the key's definition, encoded as it is stored.
@@ -215,7 +211,31 @@ struct AccountTable: ~Copyable {
   /// Sets the account's owner and lock state.
   mutating func own(_ index: AccountIndex, by user: Int32, isLocked: Bool) {
     links[Int(index)].owner = user
-    states[index].isLocked = isLocked
+    if debtors[index] == nil {
+      states[index].isLocked = isLocked
+    } else {
+      debtors[index] = isLocked
+    }
+  }
+
+  /// Locks a main account for a debt, or returns it to the lock state of its owner.
+  mutating func set(_ main: AccountIndex, hasDebt: Bool) {
+    let isOwnerLocked = debtors[main] ?? states[main].isLocked
+    debtors[main] = hasDebt ? isOwnerLocked : nil
+    states[main].isLocked = hasDebt || isOwnerLocked
+  }
+
+  /// Returns whether the account or its parent has a debt.
+  func hasDebt(_ index: AccountIndex) -> Bool { debtors[main(index)] != nil }
+
+  /// Returns a main account, followed by its sub-accounts from the newest.
+  func family(of main: AccountIndex) -> [AccountIndex] {
+    var (all, child) = ([main], links[Int(main)].newestChild)
+    while child != .absent {
+      all.append(child)
+      child = links[Int(child)].sibling
+    }
+    return all
   }
 
   /// Returns whether the account or its parent is locked.

@@ -20,6 +20,9 @@ extension Exchange {
       withdrawal: index.map { funds.withdrawals.all[$0] },
       reversal: command.reversalID.flatMap { funds.reversals.all[$0] },
       deposit: command.depositID.flatMap { funds.deposits[$0] })
+    if case .settle(let settlement) = command.books, let item = funds.books.item(settlement.item) {
+      fields.add(item, settledBy: settlement)
+    }
     guard isAt(Behaviour.readableAudit), let old = try? restoring(command) else { return fields }
     let replaced = CommandFields.replaced(
       by: command, restoring: old, assets: symbols.assets, symbols: symbols.infos)

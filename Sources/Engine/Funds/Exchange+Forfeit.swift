@@ -39,8 +39,8 @@ extension Exchange {
 
   /// Returns the balances of a main account and its sub-accounts. Throws if any funds are locked.
   private func remainders(of main: AccountIndex) throws(Rejection) -> [Remainder] {
-    var (found, account) = ([Remainder](), main)
-    while account != .absent {
+    var found: [Remainder] = []
+    for account in shared.accounts.family(of: main) {
       for asset in symbols.assets {
         let balance = shared.ledger.balance(account, asset.id)
         guard balance.locked == 0 else { throw .userStateRefused }
@@ -48,8 +48,6 @@ extension Exchange {
         found.append(
           Remainder(account: shared.accounts.id(account), asset: asset.id, amount: balance.free))
       }
-      let links = shared.accounts.links[Int(account)]
-      account = account == main ? links.newestChild : links.sibling
     }
     return found
   }

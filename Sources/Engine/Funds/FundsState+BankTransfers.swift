@@ -27,6 +27,7 @@ extension FundsState {
       throw .depositDiffers
     }
     try checkNotManual(transfer, shared)
+    try checkNotOnStatement(transfer)
     // Only the connector can say when a deposit that it has reported is confirmed.
     guard network.isBank || depositIndex.pending(DepositIndex.key(of: probe)).isEmpty else {
       throw .depositReported
@@ -69,6 +70,12 @@ extension FundsState {
     if !shared.isAt(Behaviour.exactBankIDs) || movements.contains(.deposit, transfer.transaction) {
       throw .fundsIDReused
     }
+  }
+
+  /// Rejects a transfer that an imported statement has left unassigned.
+  private func checkNotOnStatement(_ transfer: BankTransfer) throws(Rejection) {
+    guard books.account(BankName(transfer.asset, transfer.network)) != nil else { return }
+    try checkNotListed(transfer.transaction, transfer.asset, isOutgoing: false)
   }
 
   // MARK: Equal and similar ids
@@ -141,7 +148,10 @@ extension FundsState {
     proposing command: Command, _ proposals: [Proposal], _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
-    if case .funds(.bookTransfer(let transfer)) = command { try checkNotManual(transfer, shared) }
+    if case .funds(.bookTransfer(let transfer)) = command {
+      try checkNotManual(transfer, shared)
+      try checkNotOnStatement(transfer)
+    }
     if case .funds(.correct(let correction)) = command {
       try checkNoRepeat(correction, proposals, stamp)
     }
@@ -149,6 +159,7 @@ extension FundsState {
       let withdrawal = withdrawals.index(of: sent.id).map({ withdrawals.all[$0] }),
       networks[withdrawal.asset, withdrawal.network]?.isBank == true
     else { return }
+    try checkNotBatched(.sent, withdrawal, shared)
     // The transaction id of a sent withdrawal may be added later.
     guard withdrawal.state != .sent || !sent.transaction.isEmpty,
       !proposals.contains(where: { $0.end > stamp && $0.command.sentWithdrawal?.id == sent.id })

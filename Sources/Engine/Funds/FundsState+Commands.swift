@@ -44,6 +44,8 @@ extension FundsState {
       return try release(id, stamp, users, &shared, &events)
     case .custody(let command):
       return try apply(custody: command, actor, stamp, &users, symbols, &shared, &events)
+    // `Exchange` runs these, because a debt cancels orders.
+    case .books: throw .permissionMissing
     }
   }
 
@@ -74,6 +76,7 @@ extension FundsState {
     case .custody(.screen(let item, _, _)):
       shared.reviewSubject(withdrawals.index(of: item.id).map { withdrawals.all[$0].account })
     case .clearReversal(let id, _): shared.reviewSubject(reversals.all[id]?.account)
+    case .books(let command): shared.reviewSubject(command.account)
     case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .custody: .nobody
     }
   }
@@ -136,6 +139,7 @@ extension FundsState {
       else { return nil }
       return ("deposit.\(deposit.state)", depositText(deposit, symbols))
     case .custody(let command): return auditAction(command, reply).map { ($0, "") }
+    case .books(let command): return command.auditAction(reply).map { ($0, "") }
     case .clearReversal(let id, let note):
       let credit = reversals.all[id].map {
         movementText($0.account, $0.asset, $0.amount, id, symbols)

@@ -1,8 +1,8 @@
 // FundsState+Corrections: books the corrections of deposits, trades and other corrections.
 //
-// Invariants: a correction is booked once and overdraws no account. A record's corrections take at most its amount from
-// others than the fee account, and give at most that much to them. Feature switches and locks do not stop a correction,
-// because operators use those during the incident that it ends.
+// Invariants: a correction is booked once. If a customer has spent a deposit that it takes back, the rest is a debt.
+// A record's corrections take at most its amount from others than the fee account, and give at most that much to them.
+// Feature switches and locks do not stop a correction, because operators use those during the incident that it ends.
 // Not here: whether the accounts took part in the original (Admin).
 
 import Schema
@@ -10,7 +10,8 @@ import Wire
 
 extension FundsState {
   mutating func correct(
-    _ correction: Correction, _ stamp: Int64, _ users: borrowing UserState,
+    _ correction: Correction, isOnStatement: Bool = false, _ stamp: Int64,
+    _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let (asset, amount) = (correction.asset, correction.amount)
@@ -34,13 +35,20 @@ extension FundsState {
     guard state != .closed, state != .erased else { throw .userStateRefused }
     if correction.from == .custody {
       guard shared.hasCapacity(for: amount, of: asset) else { throw .amountInvalid }
-    } else {
+    } else if correction.original.hasPrefix("trade-") {
       guard amount <= shared.ledger.free(from, asset) else { throw .insufficientBalance }
+    } else {
+      try checkCover(amount, asset, for: from, shared)
     }
     try checkMovementLimit(users, shared)
 
-    shared.ledger.transfer(asset, from: from, to: to, amount: amount)
-    store(correction, stamp, &shared)
+    if correction.from != .custody {
+      cover(amount, asset, for: from, cause: correction.id, stamp, &shared, &events)
+    }
+    addToSums(correction, &shared)
+    if !isOnStatement { expect(correction, stamp, &shared) }
+    post(correction, from: from, to: to, stamp, &shared)
+    noteCredit(to: to, shared)
     for (account, change) in [(correction.from, -amount), (correction.to, amount)]
     where account != .custody {
       emitMovement(account, asset, change, correction.id, stamp, &events)
@@ -74,16 +82,23 @@ extension FundsState {
     guard correction.amount <= sums.left(for: correction) else { throw .correctionExceeds }
   }
 
-  private mutating func store(_ correction: Correction, _ stamp: Int64, _ shared: inout SharedState)
-  {
+  /// Moves a correction's funds, and stores it.
+  mutating func post(
+    _ correction: Correction, from: AccountIndex, to: AccountIndex, _ stamp: Int64,
+    _ shared: inout SharedState
+  ) {
+    shared.ledger.transfer(correction.asset, from: from, to: to, amount: correction.amount)
     var booked = correction
     // The note belongs to the audit log, which has a retention period.
     (booked.bookedAt, booked.note) = (stamp, "")
     movements.add(.correction, booked.id, booked.record)
     shared.writer.write(EngineRows.correctionKey(booked.id), EngineRows.row(booked), replacing: 0)
-    let key = EngineRows.correctedSumsKey(booked)
+  }
+
+  private mutating func addToSums(_ correction: Correction, _ shared: inout SharedState) {
+    let key = EngineRows.correctedSumsKey(correction)
     var sums = corrected[key] ?? CorrectedSums()
-    sums.add(booked)
+    sums.add(correction)
     shared.writer.write(
       key, EngineRows.row(sums), insteadOf: corrected[key].map { EngineRows.row($0) })
     corrected[key] = sums

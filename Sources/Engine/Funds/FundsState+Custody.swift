@@ -197,8 +197,9 @@ extension FundsState {
 
   // MARK: Network fees
 
-  private mutating func bookFee(
-    _ reported: NetworkFee, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+  mutating func bookFee(
+    _ reported: NetworkFee, isOnStatement: Bool = false, _ actor: Actor, _ stamp: Int64,
+    _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var fee = reported
@@ -223,6 +224,10 @@ extension FundsState {
     fee.bookedAt = stamp
     movements.add(.networkFee, id, fee.record)
     shared.writer.write(EngineRows.networkFeeKey(id), EngineRows.row(fee), replacing: 0)
+    if !isOnStatement {
+      let record = FundsRecord(account: .fees, asset: fee.asset, amount: -fee.amount)
+      expect(id, record, on: fee.network, transaction: fee.transaction, stamp, &shared)
+    }
     collectArrears(fee.asset, stamp, &shared, &events)
     let unpaid = charge(fee.amount, fee.asset, id: id, stamp, &shared, &events)
     custody.set(arrears: custody.arrears(fee.asset) + unpaid, fee.asset, &shared.writer)
@@ -230,10 +235,11 @@ extension FundsState {
     return .funds(free: shared.ledger.free(account, fee.asset), repeated: false)
   }
 
-  /// Pays as much of the arrears as the fee account can. The caller reports the changed balances.
+  /// Pays as much of the arrears and debts as the fee account can. The caller reports the changed balances.
   mutating func collectArrears(
     _ asset: AssetID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
+    bearDebts(asset, stamp, &shared, &events)
     let arrears = custody.arrears(asset)
     guard arrears > 0 else { return }
     let id = "\(NetworkFee.idPrefix)arrears-\(stamp)"
@@ -242,7 +248,7 @@ extension FundsState {
   }
 
   /// Debits up to `amount` from the fee account, and returns the part that it could not pay.
-  private func charge(
+  func charge(
     _ amount: Int64, _ asset: AssetID, id: String, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) -> Int64 {

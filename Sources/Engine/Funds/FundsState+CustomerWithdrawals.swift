@@ -29,6 +29,7 @@ extension FundsState {
     try shared.checkFeature(.withdrawals)
     let owner = shared.accounts.owner(account)
     guard owner >= 0 else { throw .userUnknown }
+    guard !shared.accounts.hasDebt(account) else { throw .userStateRefused }
     let user = users.table[owner]
     let name = WithdrawnTable.Name(account: pay.account, asset: pay.asset)
     let total = withdrawn[name].total(at: stamp)
@@ -139,6 +140,7 @@ extension FundsState {
         && withdrawal.transaction.isEmpty
       guard !withdrawal.isPaidByHand, !isMarked else { throw .withdrawalStateRefused }
     }
+    guard !shared.isAt(Behaviour.books) || !withdrawal.isExported else { throw .paidInBatch }
     if withdrawal.state == .sending || withdrawal.state == .sent {
       guard withdrawal.connector == connector else { throw .claimedByOther }
       return statusReply(id, nil, isRepeated: true)

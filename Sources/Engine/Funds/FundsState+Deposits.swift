@@ -279,6 +279,7 @@ extension FundsState {
     try checkMovementLimit(users, shared)
     deposit.seenAt = old?.seenAt ?? stamp
     deposit.updatedAt = stamp
+    if old == nil, deposit.isInBooks { expect(deposit, enters: true, &shared) }
     finish(deposit, insteadOf: old, &shared, &events)
     recordHold(deposit, was: old?.review, actor, symbols, &shared, &events)
     cancelUnconfirmedReturn(of: deposit, &shared, &events)
@@ -326,6 +327,10 @@ extension FundsState {
     _ deposit: Deposit, insteadOf old: Deposit?, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
+    if old == nil { unlist(deposit, &shared, &events) }
+    if let old, old.isInBooks != deposit.isInBooks {
+      expect(deposit, enters: deposit.isInBooks, &shared)
+    }
     updateIndexes(deposit, shared)
     updateQueue(
       ScreeningItem(.deposit, id: deposit.id), from: old?.review, to: deposit.review, &shared)
@@ -361,6 +366,7 @@ extension FundsState {
       let key = EngineRows.creditedKey(network.asset, network.name)
       custody.add(deposit.amount, toTotal: key, at: deposit.updatedAt, &shared.writer)
     }
+    noteCredit(to: account, shared)
     if deposit.account == .fees {
       collectArrears(deposit.asset, deposit.updatedAt, &shared, &events)
     }

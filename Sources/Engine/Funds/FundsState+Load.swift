@@ -14,6 +14,7 @@ extension FundsState {
     try loadMovements(rows, symbols, &shared)
     try loadNetworks(rows, symbols, &shared)
     try custody.load(rows, &shared)
+    try books.load(rows, &shared)
     try loadCorrections(rows, &shared)
     try shared.each(rows, RowKind.networkFee) { _, key, value, _ throws(WireError) in
       let fee = try EngineRows.decodeNetworkFee(key: key, value: value)

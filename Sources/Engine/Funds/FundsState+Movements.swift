@@ -31,6 +31,7 @@ extension FundsState {
       throw .depositReported
     }
     guard !isBankTransfer(deposit, shared) else { throw .depositReported }
+    try checkNotListed(deposit.id, deposit.asset, isOutgoing: false)
     try shared.checkFeature(.deposits)
     guard
       shared.hasCapacity(for: deposit.amount, of: deposit.asset)
@@ -43,6 +44,8 @@ extension FundsState {
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
     movements.addManualDeposit(deposit.id, deposit.asset)
+    expect("deposit-\(deposit.id)", record, transaction: deposit.id, stamp, &shared)
+    noteCredit(to: account, shared)
     emitMovement(deposit.account, deposit.asset, deposit.amount, deposit.id, stamp, &events)
     if deposit.account == .fees { collectArrears(deposit.asset, stamp, &shared, &events) }
     shared.reportBalances(&events)
@@ -58,6 +61,8 @@ extension FundsState {
     let record = FundsRecord(
       account: withdrawal.account, asset: withdrawal.asset, amount: withdrawal.amount)
     if let reply = try repeated(.withdraw, withdrawal.id, record, account, shared) { return reply }
+    guard !isBanked(withdrawal.asset) else { throw .debitedByStatement }
+    try checkNotListed(withdrawal.id, withdrawal.asset, isOutgoing: true)
     try shared.checkFeature(.withdrawals)
     guard
       withdrawal.amount <= shared.ledger.free(account, withdrawal.asset)
@@ -66,13 +71,20 @@ extension FundsState {
       throw .insufficientBalance
     }
     try checkMovementLimit(users, shared)
-    shared.ledger.transfer(
-      withdrawal.asset, from: account, to: AccountTable.custody, amount: withdrawal.amount)
-    book(.withdraw, withdrawal.id, record, &shared)
-    emitMovement(
-      withdrawal.account, withdrawal.asset, -withdrawal.amount, withdrawal.id, stamp, &events)
+    debit(withdrawal.id, record, from: account, stamp, &shared, &events)
     shared.reportBalances(&events)
     return .funds(free: shared.ledger.free(account, withdrawal.asset), repeated: false)
+  }
+
+  /// Books an immediate withdrawal that has been checked.
+  mutating func debit(
+    _ id: String, _ record: FundsRecord, from account: AccountIndex, _ stamp: Int64,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    shared.ledger.transfer(
+      record.asset, from: account, to: AccountTable.custody, amount: record.amount)
+    book(.withdraw, id, record, &shared)
+    emitMovement(record.account, record.asset, -record.amount, id, stamp, &events)
   }
 
   mutating func transfer(
@@ -101,6 +113,7 @@ extension FundsState {
     let payee = shared.injector.has(.transferMisdirected) ? AccountTable.fees : to
     shared.ledger.transfer(transfer.asset, from: from, to: payee, amount: transfer.amount)
     book(.transfer, transfer.id, record, &shared)
+    noteCredit(to: to, shared)
     emitMovement(transfer.from, transfer.asset, -transfer.amount, transfer.id, stamp, &events)
     emitMovement(transfer.to, transfer.asset, transfer.amount, transfer.id, stamp, &events)
     shared.reportBalances(&events)

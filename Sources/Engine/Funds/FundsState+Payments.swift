@@ -22,6 +22,7 @@ extension FundsState {
     try checkRestore(next, old, transaction: payment.transaction, actor, stamp, users, shared)
     if old.state == next {
       try checkConnector(old, actor, users)
+      try checkNotBatched(next, old, shared)
       try checkReturn(old, next)
     } else {
       try check(next, old, actor, stamp, users, shared)

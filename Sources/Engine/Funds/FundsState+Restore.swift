@@ -49,7 +49,7 @@ extension FundsState {
       move.state, withdrawals.all[index], transaction: move.note, actor, stamp, users, shared)
   }
 
-  private func isReconciling(_ actor: Actor, _ network: String, _ stamp: Int64) -> Bool {
+  func isReconciling(_ actor: Actor, _ network: String, _ stamp: Int64) -> Bool {
     custody.lease(network)?.isReconciling(by: actor.userID, at: stamp) == true
   }
 
@@ -69,6 +69,9 @@ extension FundsState {
       throw .roleMissing
     }
     guard step != .open || !shared.restoreSteps.needsAccessReview else { throw .restoreUnconfirmed }
+    guard step != .network || hasStatementsSinceRestore(on: network, shared) else {
+      throw .restoreUnconfirmed
+    }
     let releasesDeposits = step.hasNetwork && shared.restoreSteps.heldDeposits.contains(network)
     shared.changeRestoreSteps(&events) { steps in
       if step == .access { steps.needsAccessReview = false }

@@ -137,6 +137,7 @@ extension FundsState {
       try checkMovementLimit(users, shared)
       (deposit.state, deposit.review.state) = (.credited, .released)
       store(deposit, insteadOf: old, &shared, &events)
+      expect(deposit, enters: false, &shared)
       movements.add(.deposit, deposit.id, deposit.record)
     case (.discard, .held):
       deposit.state = .gone
@@ -145,7 +146,9 @@ extension FundsState {
         custody.addDiscarded(deposit, &shared.writer)
       }
       store(deposit, insteadOf: old, &shared, &events)
-    case (.return, .held): try startReturn(&deposit, old, review, users, &shared, &events)
+    case (.return, .held):
+      try checkOnlyCopy(old)
+      try startReturn(&deposit, old, review, users, &shared, &events)
     case (.return, .returning):
       let payment = withdrawals.index(of: old.review.reason).map { withdrawals.all[$0] }
       guard payment?.address == review.address, payment?.tag == review.tag else {
@@ -199,24 +202,24 @@ extension FundsState {
 
   /// Creates the withdrawal that pays a deposit back. Custody owns it and nothing is locked, because the deposit
   /// never entered the ledger.
-  private mutating func startReturn(
-    _ deposit: inout Deposit, _ old: Deposit, _ review: ReviewDeposit, _ users: borrowing UserState,
-    _ shared: inout SharedState, _ events: inout EventBatch
+  mutating func startReturn(
+    _ deposit: inout Deposit, _ old: Deposit?, _ review: ReviewDeposit, holder: [UInt8] = [],
+    _ users: borrowing UserState, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) {
-    try checkOnlyCopy(old)
-    guard old.isConfirmed else { throw .reviewRefused }
+    guard deposit.isConfirmed else { throw .reviewRefused }
     guard withdrawals.all.count < OpenWithdrawals.countMax else {
       throw shared.reached(.openWithdrawals)
     }
     try checkMovementLimit(users, shared)
     // The id does not depend on the time, so a connector recognises a return that is ordered again after a restore.
     var attempt = 1
-    while movements.contains(.request, old.returnID(attempt)) { attempt += 1 }
+    while movements.contains(.request, deposit.returnID(attempt)) { attempt += 1 }
     var payment = Withdrawal(
-      id: old.returnID(attempt), account: .custody, asset: old.asset, amount: old.amount, fee: 0,
-      network: old.network, address: review.address, state: .approved, note: "",
+      id: deposit.returnID(attempt), account: .custody, asset: deposit.asset,
+      amount: deposit.amount, fee: 0,
+      network: deposit.network, address: review.address, state: .approved, note: "",
       requestedAt: deposit.updatedAt, updatedAt: deposit.updatedAt)
-    (payment.tag, payment.needed) = (review.tag, 0)
+    (payment.tag, payment.needed, payment.holder) = (review.tag, 0, holder)
     deposit.review = Review(.returning, reason: payment.id)
     store(deposit, insteadOf: old, &shared, &events)
     movements.add(.request, payment.id, FundsRecord(payment))

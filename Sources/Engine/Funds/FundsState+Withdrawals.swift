@@ -22,16 +22,7 @@ extension FundsState {
       let owner = shared.accounts.owner(account)
       guard owner < 0 || users.table[owner].state == .invited else { throw .permissionMissing }
     }
-    guard request.fee >= 0, request.fee <= Amounts.amountMax else { throw .amountInvalid }
-    guard Names.isPrintable(request.address, 1...CommandCodec.Limit.address),
-      Names.isPrintable(request.network, 0...CommandCodec.Limit.network),
-      Names.isPrintable(request.tag, 0...CommandCodec.Limit.address)
-    else { throw .invalidDefinition }
-    var withdrawal = Withdrawal(
-      id: request.id, account: request.account, asset: request.asset, amount: request.amount,
-      fee: request.fee, network: request.network, address: request.address, state: .requested,
-      note: "", requestedAt: stamp, updatedAt: stamp)
-    withdrawal.tag = request.tag
+    var withdrawal = try withdrawal(for: request, stamp)
     let record = FundsRecord(withdrawal)
     if let reply = try repeated(.request, request.id, record, account, shared) { return reply }
     try shared.checkFeature(.withdrawals)
@@ -54,6 +45,21 @@ extension FundsState {
     add(withdrawal, &shared, &events)
     shared.reportBalances(&events)
     return .funds(free: shared.ledger.free(account, request.asset), repeated: false)
+  }
+
+  /// Checks a request's fee and destination, and returns the withdrawal that it asks for.
+  func withdrawal(for request: RequestWithdrawal, _ stamp: Int64) throws(Rejection) -> Withdrawal {
+    guard request.fee >= 0, request.fee <= Amounts.amountMax else { throw .amountInvalid }
+    guard Names.isPrintable(request.address, 1...CommandCodec.Limit.address),
+      Names.isPrintable(request.network, 0...CommandCodec.Limit.network),
+      Names.isPrintable(request.tag, 0...CommandCodec.Limit.address)
+    else { throw .invalidDefinition }
+    var withdrawal = Withdrawal(
+      id: request.id, account: request.account, asset: request.asset, amount: request.amount,
+      fee: request.fee, network: request.network, address: request.address, state: .requested,
+      note: "", requestedAt: stamp, updatedAt: stamp)
+    withdrawal.tag = request.tag
+    return withdrawal
   }
 
   mutating func add(
@@ -140,11 +146,19 @@ extension FundsState {
 
   /// Stores a withdrawal after a step of an operator, a connector or its owner, and settles it if it has closed.
   mutating func complete(
-    _ index: Int, _ withdrawal: Withdrawal, _ stamp: Int64, _ users: inout UserState,
-    _ shared: inout SharedState, _ events: inout EventBatch
+    _ index: Int, _ withdrawal: Withdrawal, isOnStatement: Bool = false, _ stamp: Int64,
+    _ users: inout UserState, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
     var withdrawal = withdrawal
     update(index, &withdrawal, stamp, &shared)
+    if withdrawal.state == .confirmed, !isOnStatement {
+      expect(
+        "withdrawal-\(withdrawal.id)",
+        FundsRecord(
+          account: withdrawal.account, asset: withdrawal.asset, amount: -withdrawal.amount),
+        on: withdrawal.network, transaction: withdrawal.transaction, address: withdrawal.address,
+        stamp, &shared)
+    }
     if withdrawal.isCounted, withdrawal.state == .confirmed {
       users.markWithdrawn(withdrawal, &shared, &events)
     }
@@ -163,7 +177,11 @@ extension FundsState {
       shared.isAt(Behaviour.custodyChecks) || next != .rejected || withdrawal.state == .requested
     else { throw .withdrawalStateRefused }
     guard next != .approved || withdrawal.review.state != .screening else { throw .reviewRefused }
+    if next == .approved, let account = shared.customer(withdrawal.account) {
+      guard !shared.accounts.hasDebt(account) else { throw .userStateRefused }
+    }
     let isConnector = try checkConnector(withdrawal, actor, users)
+    try checkNotBatched(next, withdrawal, shared)
     try checkReturn(withdrawal, next)
     // A sent withdrawal is refunded only after an operator has checked the chain.
     guard !isConnector || withdrawal.state != .sent || next != .failed else {
@@ -228,15 +246,15 @@ extension FundsState {
     events.append(.withdrawalChanged(withdrawal))
   }
 
-  /// Cancels a user's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
+  /// Cancels a customer's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
   /// cancellation gets an audit record. A restore's hold defers the cancellation, and one that may have been paid
   /// by hand returns to review.
   mutating func cancelWithdrawals(
-    of user: User, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
+    of main: AccountID, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch,
     where isAffected: (Withdrawal) -> Bool = { _ in true }
   ) {
-    let open = shared.customer(user.account).map { withdrawals.all(of: $0) } ?? []
+    let open = shared.customer(main).map { withdrawals.all(of: $0) } ?? []
     let unclaimed = open.filter {
       ($0.state == .requested || $0.state == .approved) && isAffected($0)
     }
@@ -254,7 +272,10 @@ extension FundsState {
   func cancelOrDefer(_ withdrawal: inout Withdrawal, _ shared: borrowing SharedState) {
     if isHeldByRestore(withdrawal, shared) {
       withdrawal.review = Self.deferredCancel
-    } else if mayBePaidByHand(withdrawal, shared) {
+    } else if mayBePaidByHand(withdrawal, shared),
+      books.account(BankName(withdrawal.asset, withdrawal.network)) == nil
+    {
+      // Without statements, nothing would show such a payment.
       revokeApproval(&withdrawal, shared)
     } else {
       withdrawal.state = .cancelled
@@ -284,6 +305,7 @@ extension FundsState {
     }
     let asset = withdrawal.asset
     shared.ledger.release(account, asset, amount: withdrawal.amount + withdrawal.fee)
+    noteCredit(to: account, shared)
     if withdrawal.isCounted, withdrawal.state != .confirmed {
       // A refunded withdrawal no longer counts towards the daily limit.
       addToDailyTotal(

@@ -19,6 +19,7 @@ struct FundsState: ~Copyable {
   var withdrawn = WithdrawnTable()
   var reversals = ReversalTable()
   var custody = CustodyTable()
+  var books = BookTables()
   /// The sums of the corrections of each record and asset, by row key.
   var corrected: [[UInt8]: CorrectedSums] = [:]
   private(set) var depositIndex = DepositIndex()

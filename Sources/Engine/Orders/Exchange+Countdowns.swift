@@ -26,6 +26,9 @@ struct Countdown: Comparable {
   /// The time of the renewal if the countdown yields (`SetCountdown.yields`), and otherwise `nil`.
   var renewedAt: Int64?
 
+  /// The `session` of the countdown that cancels a debtor's orders. No client can set it.
+  static let debtSession = UInt64.max
+
   /// The value of the countdown's row. The key holds all other data.
   var row: [UInt8] {
     guard let renewedAt else { return [1] }
@@ -127,6 +130,7 @@ extension Exchange {
       expireDeferred(of: due.account, on: due.symbol, where: { $0.stamp < deadline })
       // A countdown that waits for the end of a call must not delay the others.
       if cancelOrders(of: due, &left, stamp, &events) { end(due) } else { waiting += 1 }
+      funds.noteCredit(to: due.account, shared)
     }
   }
 
@@ -135,6 +139,9 @@ extension Exchange {
     of due: Countdown, _ left: inout Int, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
     let all = symbols.states.indices
+    let isForDebt = due.session == Countdown.debtSession && isAt(Behaviour.books)
+    let reason: ExpiryReason =
+      isForDebt ? .operatorCanceled : isAt(Behaviour.protectedStops) ? .countdownCanceled : .none
     var (isDone, isHeldByAuction) = (true, false)
     for symbol in due.symbol == .absent ? all : due.symbol..<due.symbol.advanced(by: 1) {
       guard isDone, shared.accounts.states[due.account].openOrders > 0 else { break }
@@ -153,7 +160,6 @@ extension Exchange {
           break
         }
         left -= 1
-        let reason: ExpiryReason = isAt(Behaviour.protectedStops) ? .countdownCanceled : .none
         if let conditional = conditional(slot), conditional.list >= 0 {
           _ = cancel(list: conditional.list, Self.countdownName, reason: reason, stamp, &events)
         } else {
@@ -178,7 +184,8 @@ extension Exchange {
       throw .behaviourRefused
     }
     guard (0...SetCountdown.durationMax).contains(set.duration),
-      set.session == 0 ? !set.yields : set.symbol == nil
+      set.session == 0 ? !set.yields : set.symbol == nil,
+      set.session != Countdown.debtSession || !isAt(Behaviour.books)
     else { throw .invalidDefinition }
     var symbol: SymbolIndex = .absent
     if let id = set.symbol {
@@ -195,6 +202,13 @@ extension Exchange {
     if let old { end(old) }
     if set.duration > 0 { start(new) }
     return .done
+  }
+
+  /// Starts a countdown that expires with the next timestamp, so that the cancels are bounded like any countdown's.
+  mutating func cancelOrders(ofDebtor account: AccountIndex, _ stamp: Int64) {
+    let new = Countdown(
+      deadline: stamp + 1, account: account, symbol: .absent, session: Countdown.debtSession)
+    if countdowns.replaced(by: new, at: stamp) == nil { start(new) }
   }
 
   private mutating func start(_ countdown: Countdown) {

@@ -9,7 +9,7 @@ import Schema
 extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
-    if hasUnfinishedWork || shared.restore.isPending { return 0 }
+    if hasUnfinishedWork || shared.restore.isPending || funds.books.hasRunningJob { return 0 }
     if funds.sweep != nil || !shared.restoreSteps.releasedDeposits.isEmpty, !isSweepPaused {
       return 0
     }
@@ -19,7 +19,8 @@ extension Exchange {
   }
 
   /// Makes the changes that are due at `stamp`: a pending restore, marks, expired countdowns, delistings, planned
-  /// calls, indications, triggered stops and waiting deposits. Call this once per log entry, before its requests.
+  /// calls, indications, triggered stops, waiting deposits and bank jobs. Call this once per log entry, before its
+  /// requests.
   ///
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
@@ -34,6 +35,8 @@ extension Exchange {
     }
     if !triggers.backlog.isEmpty, isAt(Behaviour.boundedWork) { continueTriggers(stamp, &events) }
     if funds.sweep != nil { continueSweep(stamp, &events) }
+    if funds.books.hasRunningJob { continueBankJob(stamp, &events) }
+    if !funds.books.dueDebtors.isEmpty { pursueDebts(stamp, &events) }
     work.allow(work.limits.entry / 2)
   }
 

@@ -92,7 +92,8 @@ extension UserState {
       }
       if let account = shared.customer(user.account) {
         if shared.accounts.links[Int(account)].owner != index
-          || shared.accounts.states[account].isLocked != user.state.isLocked
+          || shared.accounts.states[account].isLocked
+            != (user.state.isLocked || shared.accounts.hasDebt(account))
         {
           broken.append("\(name) does not match the account's owner or lock")
         }

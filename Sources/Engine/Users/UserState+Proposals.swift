@@ -40,7 +40,7 @@ extension UserState {
   {
     var w = ByteWriter(capacity: 256)
     CommandCodec.encode(inner: command, into: &w)
-    guard w.count <= Proposal.commandMax else { throw .invalidDefinition }
+    guard w.count <= Proposal.commandMax || command.books != nil else { throw .invalidDefinition }
     if shared.isAt(Behaviour.identityChecks) {
       try funds.checkNoRepeat(proposing: command, proposals.all, stamp, shared)
     }

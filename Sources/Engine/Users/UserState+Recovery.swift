@@ -63,7 +63,7 @@ extension UserState {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
       // The network's format is not consulted, because it may have changed since the request.
       let ignoresCase = shared.isAt(Behaviour.ethereum)
-      funds.cancelWithdrawals(of: table[user], audit: (id, cause), stamp, &shared, &events) {
+      funds.cancelWithdrawals(of: account, audit: (id, cause), stamp, &shared, &events) {
         withdrawal in
         let fingerprint = PayeeFingerprint(
           withdrawal.network, withdrawal.address, withdrawal.tag)

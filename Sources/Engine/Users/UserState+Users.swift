@@ -161,7 +161,8 @@ extension UserState {
       endSessions(of: index, but: .edge, &shared, &events)
     }
     if user.state.isLocked, !old.state.isLocked {
-      funds.cancelWithdrawals(of: table[index], audit: (user.id, .lock), stamp, &shared, &events)
+      funds.cancelWithdrawals(
+        of: table[index].account, audit: (user.id, .lock), stamp, &shared, &events)
     }
     if let cause = RecoveryCause(from: old, to: user) {
       secureAccount(of: index, after: cause, stamp, &funds, &shared, &events)
@@ -236,7 +237,7 @@ extension UserState {
     _ index: Int32, _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
-    funds.cancelWithdrawals(of: table[index], audit: nil, stamp, &shared, &events)
+    funds.cancelWithdrawals(of: table[index].account, audit: nil, stamp, &shared, &events)
     revokeOrphanedLinks(issuedBy: index, stamp, &shared, &events)
   }
 
@@ -269,7 +270,7 @@ extension UserState {
     change(index, user, &shared, &events)
   }
 
-  /// Checks that the user's account and sub-accounts have no balances or pending deposits.
+  /// Checks that the user's account and sub-accounts have no balances, debts or pending deposits.
   private func checkEmpty(
     _ user: User, accountsMax: Int = .max, allowsBalances: Bool = false,
     _ funds: borrowing FundsState,
@@ -283,7 +284,7 @@ extension UserState {
       visited += 1
       guard visited <= accountsMax else { throw .limitReached }
       guard allowsBalances || shared.ledger.isEmpty(account),
-        !funds.expectsDeposit(shared.accounts.id(account))
+        !funds.expectsDeposit(shared.accounts.id(account)), !shared.accounts.hasDebt(account)
       else {
         throw .userStateRefused
       }

@@ -59,6 +59,8 @@ public enum WorkQueue: CaseIterable, Sendable {
   case provider
   /// Renders responses that would hold up the publisher.
   case longResponse
+  /// Reads and matches bank statements, and writes payout files.
+  case bank
 }
 
 extension Action {

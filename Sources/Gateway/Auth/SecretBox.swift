@@ -84,7 +84,7 @@ public final class SecretBox: Sendable {
   }
 
   /// Re-encrypts a value with the current secret if necessary. Returns `nil` if decryption fails.
-  func renewed(_ sealed: [UInt8]) -> [UInt8]? {
+  package func renewed(_ sealed: [UInt8]) -> [UInt8]? {
     if let secrets, SecretName(in: sealed) == secrets.names[secrets.currentIndex] { return sealed }
     return open(sealed).map { seal($0) }
   }

@@ -23,7 +23,7 @@ struct RejectedRequest {
     case .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull, .symbolsFull,
       .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull, .proposalsFull,
       .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull, .connectorsFull,
-      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull, .unassignedItemsFull:
       rejected("The exchange has reached \(rejection.limitText).", .capacity)
     case .tooManyWaitingRequests:
       rejected("The account has reached its limit of waiting requests.", .busy)
@@ -157,7 +157,8 @@ struct RejectedRequest {
       .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown,
       .depositUnknown, .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused,
       .restoreUnconfirmed, .leaseHeld, .correctionExceeds, .correctionProposed,
-      .contradictsConnector:
+      .contradictsConnector, .notInBooks, .booksChanged, .bankBusy, .listedAsUnassigned,
+      .paidInBatch, .debitedByStatement, .destinationRefused:
       APIError(400, -2010, Self.disabled).because(UserError(rejection).details.identity)
     }
   }

@@ -71,7 +71,8 @@ extension UserError {
       case .limitReached, .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull,
         .symbolsFull, .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull,
         .proposalsFull, .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull,
-        .connectorsFull, .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+        .connectorsFull, .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull,
+        .unassignedItemsFull:
         .full(.capacity)
       case .payeesFull: .full()
       case .payeeUnknown: .unknown(.address)
@@ -117,7 +118,9 @@ extension UserError {
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
         .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
         .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .leaseHeld,
-        .correctionExceeds, .correctionProposed, .contradictsConnector, .engineFault:
+        .correctionExceeds, .correctionProposed, .contradictsConnector, .notInBooks, .booksChanged,
+        .bankBusy, .listedAsUnassigned, .paidInBatch, .debitedByStatement, .destinationRefused,
+        .engineFault:
         .state()
       }
   }

@@ -5,7 +5,8 @@
 
 import Schema
 
-enum IBAN {
+/// Operations on the text of an IBAN.
+package enum IBAN {
   private static let countriesByLength: KeyValuePairs<Int, String> = [
     15: "NO", 16: "BE", 18: "DK FI FK FO GL NL SD", 19: "MK SI", 20: "AT BA EE KZ LT LU MN XK",
     21: "CH HR LI LV",
@@ -17,13 +18,13 @@ enum IBAN {
   ]
 
   /// Returns the electronic form: upper case, without separators or a leading `IBAN`.
-  static func normalised(_ typed: String) -> String {
+  package static func normalised(_ typed: String) -> String {
     String(
       PastedText.word(typed).uppercased().filter { !"-.:".contains($0) }.trimmingPrefix("IBAN"))
   }
 
   /// Checks the electronic form. A country that has joined the registry since may have any valid length.
-  static func isValid(_ text: String) -> Bool {
+  package static func isValid(_ text: String) -> Bool {
     let values = text.utf8.compactMap { Int(String(Unicode.Scalar($0)), radix: 36) }
     // A creditor reference (ISO 11649) has the same check digits.
     guard text == text.uppercased(), !text.hasPrefix("RF"), values.count == text.utf8.count,

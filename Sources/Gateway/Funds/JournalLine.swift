@@ -56,12 +56,15 @@ package struct JournalLine: Sendable {
     }
   }
 
+  package var time: Int64 { order.prefix(8).reduce(0) { $0 << 8 | Int64($1) } }
+  package var account: String { cells[3] }
   package var asset: String { cells[4] }
 
   /// The credit less the debit, in units of 10^-8.
   package var change: Int128 { Self.units(cells[6]) &- Self.units(cells[5]) }
 
-  private static func units(_ amount: String) -> Int128 {
+  /// Reads a decimal amount in units of 10^-8.
+  package static func units(_ amount: String) -> Int128 {
     let parts = amount.split(separator: ".")
     let decimals = String(((parts.dropFirst().first ?? "") + "00000000").prefix(8))
     return parts.first.flatMap { Int128($0 + decimals) } ?? 0

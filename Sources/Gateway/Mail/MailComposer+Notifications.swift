@@ -41,6 +41,8 @@ extension MailComposer {
     var body: [MailParagraph] = [.text("\(event)."), .text(facts.joined(separator: "\n"))]
     if let original = details["corrects"] {
       body.append(.text(messages.text("mail.correction", ["reference": Self.defanged(original)])))
+    } else if record.note.action.hasPrefix("debt.") {
+      body.append(.text(messages.text("mail.debt")))
     } else {
       body += freezeLink(user, messages, at: time)
     }
@@ -238,6 +240,8 @@ extension MailComposer {
         [.risk, .treasury], "A credited deposit is no longer confirmed", "Reviews",
         "exctl reversal list"
       )
+    case "debt.open":
+      return ([.risk, .treasury], "A customer has a debt", "Reviews", "exctl debt list")
     case "person.add" where details["delayedUntil"] != nil:
       return (
         .staff, "The admin token has invited an admin, who can log in after 24 hours", "Operators",
@@ -303,5 +307,6 @@ extension MailComposer {
     "withdrawal.request": "mail.withdrawal", "withdrawal.sent": "mail.withdrawalSent",
     "withdrawal.failed": "mail.withdrawalFailed", "withdrawal.rejected": "mail.withdrawalRejected",
     "correction.debit": "mail.correctionDebit", "correction.credit": "mail.correctionCredit",
+    "debt.open": "mail.debtOpened", "debt.repay": "mail.debtRepaid",
   ]
 }

@@ -21,11 +21,11 @@ package struct PaymentClass: Hashable, Sendable {
   package let network: String
   package let connector: UserID
   package let isPaidByHand: Bool
-  let asset: AssetID
+  package let asset: AssetID
 
   package init(_ withdrawal: Withdrawal) {
     (state, network, connector) = (withdrawal.state, withdrawal.network, withdrawal.connector)
-    (isPaidByHand, asset) = (withdrawal.isPaidByHand, withdrawal.asset)
+    (isPaidByHand, asset) = (withdrawal.isPaidByHand || withdrawal.isExported, withdrawal.asset)
   }
 }
 

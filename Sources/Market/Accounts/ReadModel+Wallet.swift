@@ -63,7 +63,11 @@ extension ReadModel {
 
   /// Returns whether an operator has booked an immediate withdrawal with this id.
   package func isDebitBooked(_ id: String) throws -> Bool {
-    try rows.row(RowKeys.funds(.withdraw, id: id)) != nil
+    try debit(id) != nil
+  }
+
+  package func debit(_ id: String) throws -> FundsRecord? {
+    try rows.row(RowKeys.funds(.withdraw, id: id)).map { try FundsRecord(row: $0) }
   }
 
   /// Returns the account's on-chain deposits first seen before `before`, newest first. A page may
@@ -97,10 +101,15 @@ extension ReadModel {
   }
 
   /// Returns, for each open state, the number of withdrawals and the earliest time at which one
-  /// entered it.
+  /// entered it. Payouts in batches follow the bank's working days, so their time counts only after those.
   public func waitingWithdrawals() -> [WithdrawalState: (count: Int, since: Int64)] {
     withdrawalQueues.queues.reduce(into: [:]) {
-      guard let oldest = $1.byUpdate.first?.key.time else { return }
+      guard var oldest = $1.byUpdate.first?.key.time else { return }
+      if $1.kind.state != .requested, $1.kind.connector == .nobody,
+        bankAccount(BankName($1.kind.asset, $1.kind.network)) != nil
+      {
+        oldest += Int64(TransitBooking.graceDays) * User.day
+      }
       let (count, since) = $0[$1.kind.state] ?? (0, .max)
       $0[$1.kind.state] = (count + $1.byUpdate.count, min(since, oldest))
     }

@@ -17,6 +17,7 @@ struct RowIndexes {
   /// The screening queue and the connector bindings, by row key in hexadecimal.
   private(set) var screening = SortedMap<String, ScreeningItem>()
   private(set) var bindings = SortedMap<String, ConnectorBinding>()
+  private(set) var books = BookIndex()
   private var reversalTimes: [String: Int64] = [:]
 
   private static let unusedPrefix = RowKeys.of(RowKind.address, AccountID.operator.value)
@@ -29,7 +30,7 @@ struct RowIndexes {
     for prefix in [
       EngineRows.reversalPrefix, Self.unusedPrefix, EngineRows.screeningPrefix,
       EngineRows.bindingPrefix,
-    ] {
+    ] + BookIndex.kinds.map(\.prefix) {
       try rows.visit(from: prefix, upTo: RowKey.after(prefix)) {
         try note($0, $1, catalog)
         return true
@@ -43,7 +44,7 @@ struct RowIndexes {
       case RowKind.openOrder:
         guard let order = OpenKey(row: key) else { return }
         if value == nil { orders.remove(order) } else { orders.set(order, index) }
-      case RowKind.reversal, RowKind.address, RowKind.screening, RowKind.binding:
+      case RowKind.reversal, RowKind.address, RowKind.screening, RowKind.binding, RowKind.books:
         // The engine has just encoded the row.
         try? note(Array(key), value.map { Array($0) }, catalog)
       default: return
@@ -65,6 +66,7 @@ struct RowIndexes {
       } else {
         stock[network, default: []].insert(hash)
       }
+    case (RowKind.books, _): try books.note(key, value)
     case (RowKind.screening, nil): screening.remove(Hex.encode(key))
     case (RowKind.screening, let value?):
       screening.set(Hex.encode(key), try EngineRows.decodeScreening(key: key, value: value))

@@ -25,8 +25,12 @@ public struct PastBalances {
   }
 
   /// Passes each non-zero balance, free plus locked, to `body`, ordered by account and asset. The
-  /// custody and fee accounts are included.
+  /// exchange's own accounts are included.
   public func each(_ model: ReadModel, _ body: (AccountID, AssetID, Int64) throws -> Void) throws {
+    var changes = changes
+    for (account, asset, amount) in model.balancesOutsideLedger {
+      changes[Name(account: account, asset: asset), default: 0] &+= amount
+    }
     var changed = changes.sorted { $0.key < $1.key }[...]
     var outcome = Result<Void, any Error>.success(())
     try model.rows.scan(prefix: EngineRows.balances) { key, value in

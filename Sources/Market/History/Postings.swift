@@ -12,6 +12,7 @@ public struct Posting: Hashable, Sendable {
   /// The cause of a posting. Postings of one entry are listed in this order.
   public enum Kind: UInt8, Sendable, CaseIterable {
     case trade, commission, deposit, withdrawal, withdrawalFee, transfer, reversal, networkFee
+    case unassigned, debt
   }
 
   /// Identifies the postings that were booked together.
@@ -66,6 +67,11 @@ public struct PostingReader: Sendable {
 
   /// - Parameter start: microseconds since 1970.
   public init(since start: Int64) { self.start = start }
+
+  /// Creates a reader of the funds movements alone.
+  package init(movementsSince start: Int64) {
+    (self.start, cursor) = (start, [MarketRows.transferPrefix])
+  }
 
   /// Continues at another reader's `cursor`. Returns `nil` if it is invalid.
   public init?(since start: Int64, cursor: [UInt8]) {
@@ -156,7 +162,16 @@ public struct PostingReader: Sendable {
       entry: .init(source: .movement, major: movement.index, minor: UInt64(movement.ordinal)),
       kind: movement.amount < 0 ? .withdrawal : .deposit, account: account, asset: movement.asset,
       amount: movement.amount, reference: movement.id)
+    if account == .unassigned {
+      posting.kind = .unassigned
+      return posting.against(.custody)
+    }
     switch try model.origin(of: movement, account) {
+    case .correction(let correction) where correction.original == Debt.reference:
+      posting.kind = .debt
+      // An advance, or a repayment to the fee account, whose payer's row yields both postings.
+      return correction.from == .custody
+        ? posting.against(.debts) : movement.amount < 0 ? posting.against(.fees) : []
     case .account(let other):
       posting.kind = .transfer
       // The payer's row yields both postings.
@@ -183,6 +198,12 @@ public struct PostingReader: Sendable {
       return posting.against(.custody) + fee.against(.fees)
     case .manual:
       guard movement.amount < 0 else { break }
+      if account == .fees, movement.id.hasPrefix(Debt.coverPrefix),
+        try !model.isDebitBooked(movement.id)
+      {
+        posting.kind = .debt
+        return posting.against(.debts)
+      }
       if account == .fees, movement.id.hasPrefix(NetworkFee.idPrefix) {
         posting.kind = .networkFee
         // A payment of arrears can cover several transactions, and names none.

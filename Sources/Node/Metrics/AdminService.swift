@@ -7,6 +7,7 @@ import Admin
 import Disk
 import Gateway
 import Glibc
+import NIOHTTP1
 import Raft
 import Replica
 import Schema
@@ -104,6 +105,19 @@ final class AdminService: HTTPService {
       case .audited(let note, let control): runner.run(control, after: note, slot, on: loop)
       }
     }
+  }
+
+  func upload(_ head: HTTPRequestHead) -> (bytesMax: Int, rejection: Response)? {
+    guard head.method == .POST, case let path = HTTPHeadCheck.split(target: head.uri).path else {
+      return nil
+    }
+    var request = HTTPRequest(
+      method: "POST", path: path, authorization: head.headers.first(name: "authorization"))
+    request.browser = BrowserHeaders(head.headers, path: path)
+    let limit = api.withLock { $0 }.uploadLimit(
+      of: request, catalog: shared.catalog.withLock { $0 }, secrets: secrets,
+      time: shared.clusterTime)
+    return limit.map { ($0, AdminAPI.rejection(ofUpload: $0)) }
   }
 
   /// Returns the error for a request that has come from another machine without TLS, or `nil` if it is served.

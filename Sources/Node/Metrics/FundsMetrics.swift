@@ -28,6 +28,11 @@ struct FundsMetrics: Sendable {
   var stock: [(network: String, unused: Int)] = []
   /// The labels of the bank networks, whose balances are not reported at fixed intervals.
   var banks: [String] = []
+  /// Per bank account with statements, its labels, its name and its comparison with the books.
+  var statements: [(labels: String, name: String, isReconciled: Bool, lastDay: UInt32)] = []
+  /// The numbers of unassigned items and of debts; `nil` before the first read.
+  var unassigned: Int?
+  var debts: Int?
 
   private static let states: [(WithdrawalState, String)] = [
     (.requested, "requested"), (.approved, "approved"), (.sending, "sending"), (.sent, "sent"),
@@ -42,6 +47,13 @@ struct FundsMetrics: Sendable {
       missing.append((name, Decimal.text(reserve.missing, scale: scale, decimals: scale)))
       capacity.append((name, reserve.capacityUsed))
       arrears.append((name, Decimal.text(reserve.arrears, scale: scale, decimals: scale)))
+      statements += reserve.banks.map {
+        let network = $0.account.name.network
+        return (
+          "asset=\"\(name)\",network=\"\(network)\"", "\(name) on \(network)",
+          $0.isReconciled || $0.isImporting, $0.account.lastDay
+        )
+      }
       var wallets = reserve.wallets.map { ($0.network, $0.wallet, $0.reportedAt) }
       if let unnamed = reserve.unnamed { wallets.append(("", "", unnamed.reportedAt)) }
       for (network, wallet, time) in wallets {
@@ -59,7 +71,9 @@ struct FundsMetrics: Sendable {
     stock = Set(assigning.map(\.name)).sorted().map { name in
       (name, unused.first { $0.network == name }?.unused ?? 0)
     }
-    reversals = model.openReversalCount
+    (reversals, unassigned, debts) = (
+      model.openReversalCount, model.unassignedCount, model.debtCount
+    )
     let open = model.waitingWithdrawals()
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }
@@ -69,6 +83,9 @@ struct FundsMetrics: Sendable {
     capacity.filter { $0.used >= Reserve.capacityWarning }.map {
       "\($0.used) % of the capacity of \($0.asset) is in use, and deposits beyond it are held: see 'exctl asset list'"
     }
+      + statements.filter { !$0.isReconciled }.map {
+        "the books of \($0.name) differ from the bank's: see 'exctl bank status'"
+      }
   }
 
   /// Formats the figures for `/metrics`. `time` is cluster time.
@@ -88,6 +105,16 @@ struct FundsMetrics: Sendable {
       "holdings_age_seconds", "Time since the wallet's last report.",
       reports.map { ($0.labels, "\(max(0, time - $0.time) / 1_000_000)") })
     add("network_is_bank", "1 for each network that uses bank transfers.", banks.map { ($0, "1") })
+    add(
+      "bank_reconciled", "1 if the books equal the bank account's newest statement.",
+      statements.map { ($0.labels, $0.isReconciled ? "1" : "0") })
+    add(
+      "bank_statement_age_seconds", "Time since the end of the newest statement's last day.",
+      statements.map {
+        ($0.labels, "\(max(0, time / 1_000_000 - (Int64($0.lastDay) + 1) * 86_400))")
+      })
+    add("unassigned_items", "Transfers without an owner.", unassigned.map { [("", "\($0)")] } ?? [])
+    add("debts", "Debts of customers.", debts.map { [("", "\($0)")] } ?? [])
     add(
       "fee_arrears", "Network fees that the fee account could not pay yet.",
       arrears.map { ("asset=\"\($0.asset)\"", $0.amount) })

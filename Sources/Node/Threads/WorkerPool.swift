@@ -38,6 +38,8 @@ final class WorkerPool: Sendable {
         Settings(threadName: "vault", threads: hashThreads, capacity: 256, niceness: 10)
       case .longResponse:
         Settings(threadName: "responses", capacity: 256, queueTimeMax: LoopState.requestTimeout)
+      // The largest statement takes a few seconds.
+      case .bank: Settings(threadName: "bank", capacity: 16, niceness: 10, timeout: 60_000_000)
       case .proof: Settings(threadName: "reserves", capacity: 256)
       // The timeout covers the queue and the five requests that one job can make.
       case .provider:

@@ -42,22 +42,18 @@ public enum CommandCodec {
     public static let network = 20
   }
 
-  /// The maximum size of a header and body, except for batches, user commands and commands with a
-  /// proof.
+  /// The maximum size of a header and body, except for batches, user and funds commands, and commands with a proof.
   public static let frameBytesMax = 1024
   /// The maximum size of a batch. The largest valid one needs 4,571 bytes.
   private static let batchBytesMax = 5 << 10
-  /// The maximum size of a user command, large enough for a full `Reseal`.
-  private static let userBytesMax = 48 << 10
+  /// The maximum size of the other commands, large enough for a full `Reseal` or `JobPart`.
+  private static let largeBytesMax = 48 << 10
 
   private static func check(_ length: Int, of kind: CommandKind) throws(WireError) {
     let limit =
       switch kind {
       case .batchOrders: batchBytesMax
-      case .users: userBytesMax
-      // A command with an authentication proof contains another command and the encrypted device
-      // details.
-      case .proven: frameBytesMax + AuditNote.sealedMax
+      case .users, .funds, .proven: largeBytesMax
       default: frameBytesMax
       }
     guard length <= limit else { throw .tooLong(length: length, limit: limit) }

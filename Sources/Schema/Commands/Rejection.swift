@@ -204,6 +204,23 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   /// The connector that has sent the withdrawal has reported another outcome, or none yet.
   case contradictsConnector = 305
 
+  // Books
+  /// The unassigned item, booking in transit or debt does not exist.
+  case notInBooks = 306
+  /// The books have changed since the command was prepared.
+  case booksChanged = 307
+  /// Another job of the bank account is running.
+  case bankBusy = 308
+  /// The transaction is an unassigned item, which must be settled instead.
+  case listedAsUnassigned = 309
+  /// Only a batch sends a payout to a bank, and only a statement confirms it.
+  case paidInBatch = 310
+  /// Only a statement can debit this asset.
+  case debitedByStatement = 311
+  /// The transfer does not fit its `Destination`.
+  case destinationRefused = 312
+  case unassignedItemsFull = 313
+
   // Fixed limits. Below `Behaviour.boundedWork`, all are reported as `limitReached`.
   case accountsFull = 280
   case apiKeysFull = 281

@@ -43,6 +43,7 @@ public enum FundsCommand: Hashable, Sendable {
   case release(id: String, note: String = "")
   /// Requires `Behaviour.chainCustody`.
   case custody(CustodyCommand)
+  case books(BooksCommand)
 }
 
 extension FundsCommand {
@@ -59,6 +60,7 @@ extension FundsCommand {
     case .release: .releaseWithdrawal
     case .clearReversal: .clearReversal
     case .custody(let command): command.privilege
+    case .books(let command): command.privilege
     }
   }
 
@@ -66,6 +68,7 @@ extension FundsCommand {
   var behaviour: UInt32 {
     switch self {
     case .custody(let command): command.behaviour
+    case .books: Behaviour.books
     case .correct: Behaviour.corrections
     case .bookTransfer(let transfer) where transfer.output != 0: Behaviour.exactBankIDs
     case .setNetwork(let network) where !network.holder.isEmpty: Behaviour.exactBankIDs
@@ -107,6 +110,7 @@ extension FundsCommand: BinaryCodable {
     case setNetworkWithHolder = 25
     case bookTransferWithOutput = 26
     case correct = 27
+    case books = 28
   }
 
   func encode(into w: inout ByteWriter) {
@@ -117,6 +121,7 @@ extension FundsCommand: BinaryCodable {
       ]
       w.tagged(tags[Int(network.rowVersion) - 1], network)
     case .custody(let command): w.tagged(Tag.custody, command)
+    case .books(let command): w.tagged(Tag.books, command)
     case .setAllowances(let limits):
       w.tagged(Tag.setAllowances)
       w.list(limits)
@@ -154,6 +159,7 @@ extension FundsCommand: BinaryCodable {
     case .setNetworkWithExactStep: try .setNetwork(.decode(&r, version: 3))
     case .setNetworkWithHolder: try .setNetwork(.decode(&r, version: 4))
     case .custody: try .custody(r.read())
+    case .books: try .books(r.read())
     case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
     case .addAddresses: try .addAddresses(r.read())
     case .takeAddress: try .takeAddress(r.read(), network: r.text(limit: Limit.network))

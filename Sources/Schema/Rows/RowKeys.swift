@@ -68,6 +68,8 @@ package enum RowKind {
   package static let correction: UInt8 = 0x88
   package static let correctedSums: UInt8 = 0x89
   package static let depositSweep: UInt8 = 0x8A
+  /// A second byte selects the `BookRow.Kind`.
+  package static let books: UInt8 = 0x8B
 
   /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
   package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension

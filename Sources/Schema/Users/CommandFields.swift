@@ -74,6 +74,11 @@ package struct CommandFields {
     return digits.dropLast(scale) + (part.isEmpty ? "" : "." + part)
   }
 
+  /// Also formats a negative amount. The output of `decimal` is part of the state hash, so it cannot change.
+  package static func decimal(signed units: Int64, scale: Int) -> String {
+    (units < 0 ? "-" : "") + decimal(units.magnitude, scale: scale)
+  }
+
   // MARK: Commands
 
   private mutating func add(_ command: Command) {
@@ -108,6 +113,7 @@ package struct CommandFields {
     switch command {
     case .setNetwork(let network): add(network)
     case .custody(let command): add(command)
+    case .books(let command): add(command)
     case .setAllowances(let allowances):
       if let first = allowances.first { add(asset: first.asset) }
       add("level", allowances.map { String($0.level) }.joined(separator: ","))
@@ -322,7 +328,7 @@ package struct CommandFields {
     add(name, String(value))
   }
 
-  mutating func add(optional name: String, _ value: String) {
+  package mutating func add(optional name: String, _ value: String) {
     if !value.isEmpty { add(name, value) }
   }
 
@@ -334,9 +340,9 @@ package struct CommandFields {
     add(name, units, scale: scale(asset))
   }
 
-  mutating func add(asset id: AssetID) {
-    add("asset", assets.first { $0.id == id }?.name ?? String(id.value))
-  }
+  mutating func add(asset id: AssetID) { add("asset", name(of: id)) }
+
+  func name(of id: AssetID) -> String { assets.first { $0.id == id }?.name ?? String(id.value) }
 
   mutating func add(symbol id: SymbolID) { add("symbol", name(of: id)) }
 

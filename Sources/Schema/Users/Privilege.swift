@@ -30,7 +30,7 @@ package struct Permit: Sendable {
 /// The permission to perform one kind of action.
 package enum Privilege: CaseIterable, Sendable {
   case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
-  case viewReports, viewJournal, manageOwnPasskeys
+  case viewReports, viewJournal, exportCustomers, exportOrders, manageOwnPasskeys
 
   case inviteCustomer, inviteWithLevel, assignOwner, sendLink, sendAdminLink, approveSignUp
   case lockCustomer, endCustomerSessions, restoreAccess, cancelInvitation, closeCustomer, erase
@@ -42,7 +42,7 @@ package enum Privilege: CaseIterable, Sendable {
   case settleWithdrawal, failWithdrawal, releaseWithdrawal
   case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
   case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit, bookNetworkFee
-  case dismissFinding, confirmRestore
+  case dismissFinding, confirmRestore, prepareBankWork, exportPayouts, reportUnassigned
 
   case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
   case recoverAdmin, setPolicy, decide
@@ -63,6 +63,8 @@ package enum Privilege: CaseIterable, Sendable {
     case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor, .reporting], token: true)
     case .viewReports: Permit(roles: Roles.staff.union(.reporting))
     case .viewJournal: Permit(roles: [.treasury, .admin, .auditor, .reporting])
+    case .exportCustomers: Permit(roles: .admin)
+    case .exportOrders: Permit(roles: [.risk, .admin, .auditor])
     case .openProfile, .sendLink, .cancelOrders: Permit(roles: desk)
     case .sendAdminLink, .configureMarkets: Permit(roles: .admin)
 
@@ -101,7 +103,10 @@ package enum Privilege: CaseIterable, Sendable {
     case .runConnector: Permit(roles: .custody)
     case .clearReversal, .releaseDeposit: Self.twoPerson([.risk, .treasury])
     case .retireAddresses: Permit(roles: [.treasury, .custody], operatorsProve: true)
-    case .manageWallets: Permit(roles: .treasury, operatorsProve: true)
+    case .manageWallets, .exportPayouts: Permit(roles: .treasury, operatorsProve: true)
+    // Whoever may approve a statement stages its steps again.
+    case .prepareBankWork: Permit(roles: .deciding)
+    case .reportUnassigned: Permit(roles: .custody, edge: true)
     case .holdDeposit: Permit(roles: desk.union(.treasury))
     case .returnDeposit, .dismissFinding: Self.twoPerson(.treasury)
 

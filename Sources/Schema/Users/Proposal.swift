@@ -23,7 +23,7 @@ public struct Proposal: Hashable, Sendable {
 
   /// The lifetime of a proposal: 72 hours.
   public static let life: Int64 = 72 * 3_600_000_000
-  /// The maximum encoded size of a proposed command, in bytes.
+  /// The maximum encoded size of a proposed command, in bytes. A `BooksCommand` is bounded by its own layout.
   public static let commandMax = 1024
   /// The maximum number of pending proposals.
   public static let countMax = 1_000

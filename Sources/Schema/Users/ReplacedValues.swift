@@ -94,7 +94,7 @@ extension CurrentValues where Self: ~Copyable {
       .custody(.takeFeeAddress), .custody(.reportWallet), .custody(.removeWallet),
       .custody(.retireAddresses), .custody(.bind), .custody(.reviewDeposit), .custody(.screen),
       .custody(.reportFinding), .custody(.removeFinding), .custody(.dismissFinding),
-      .custody(.confirmRestore), .custody(.holdLease):
+      .custody(.confirmRestore), .custody(.holdLease), .books:
       return nil
     }
   }

@@ -261,6 +261,9 @@ public enum Behaviour {
   /// that a connector has sent needs its finding. Only an operator can cancel an approved manual payment.
   @inlinable public static var checkedOperators: UInt32 { 24 }
 
+  /// Adds bank statements, payout batches, unassigned items and debts.
+  @inlinable public static var books: UInt32 { 24 }
+
   /// The admin API takes no request from another machine without TLS.
   @inlinable public static var adminTLS: UInt32 { 24 }
 

@@ -24,6 +24,7 @@ package enum FixedLimit: String, CaseIterable, Sendable {
   case pendingDeposits = "pending deposits per network"
   case unusedAddresses = "unused addresses per network"
   case findings = "findings per network"
+  case unassignedItems = "unassigned items"
 
   /// The rejection of a command that would exceed the limit.
   package var rejection: Rejection {
@@ -48,6 +49,7 @@ package enum FixedLimit: String, CaseIterable, Sendable {
     case .pendingDeposits: .pendingDepositsFull
     case .unusedAddresses: .unusedAddressesFull
     case .findings: .findingsFull
+    case .unassignedItems: .unassignedItemsFull
     }
   }
 }

@@ -37,10 +37,12 @@ public struct Restore: Hashable, Sendable {
     isPending = false
   }
 
+  /// The end of the second in which the cluster resumed, in microseconds since 1970.
+  package var resumedAt: Int64 { Self.origin + Int64(epoch) * 1_000_000 }
+
   /// Returns whether this restore has lost the event. An event from after the cluster resumed is of another copy.
   package func hasLost(_ mark: EventMark) -> Bool {
-    let resumed = Self.origin + Int64(epoch) * 1_000_000
-    return mark.number.index > lastIndex && mark.time.map { $0 >= lastTime && $0 < resumed } == true
+    mark.number.index > lastIndex && mark.time.map { $0 >= lastTime && $0 < resumedAt } == true
   }
 
   /// The number after which counters such as order ids continue. No earlier cluster has reached it, unless one of its

@@ -15,18 +15,20 @@ struct LedgerReports {
   let archive: String?
   let file: OutputFile
 
+  static let balancesHeader = "time,account,name,parent,asset,balance\r\n"
+
   private var catalog: Catalog { snapshot.model.catalog }
 
   /// Writes every balance that was not zero just before `time`. Returns the number of lines.
   func writeBalances(at time: Int64) throws -> Int {
     var past = PastBalances()
     try snapshot.postings(since: time, archive: archive) { past.undo($0) }
-    try file.append("time,account,name,parent,asset,balance\r\n".utf8)
+    try file.append(Self.balancesHeader.utf8)
     let stamp = CivilTime.iso(time)
     var (sums, lines) = ([AssetID: Int64](), 0)
     var owner = (id: AccountID.operator, cells: "")
     try past.each(snapshot.model) { account, asset, balance in
-      guard balance > 0 || account == .custody else {
+      guard balance > 0 || [.custody, .unassigned, .debts].contains(account) else {
         throw Self.inconsistent("account \(account.value) would have a negative balance")
       }
       if owner.id != account { owner = (account, try cells(account)) }
@@ -52,8 +54,7 @@ struct LedgerReports {
   /// Returns the cells `account`, `name` and `parent`.
   private func cells(_ account: AccountID) throws -> String {
     guard let info = try snapshot.account(account) else {
-      let name = account == .custody ? "custody" : account == .fees ? "fees" : ""
-      return "\(account.value),\(name),"
+      return "\(account.value),\(account.ledgerName),"
     }
     let parent = info.parent == .operator ? "" : String(info.parent.value)
     return "\(account.value),\(CSV.cell(info.name)),\(parent)"

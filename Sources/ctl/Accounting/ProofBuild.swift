@@ -82,6 +82,10 @@ struct ProofBuild {
       $0.field("root", Hex.encode(root.hash))
       $0.field("depth", depth)
       $0.field("liabilities", decimal: root.sum, scale: scale)
+      if let reserve, reserve.unassigned > 0 {
+        $0.field("unassigned", decimal: reserve.unassigned, scale: scale)
+      }
+      if let reserve, reserve.debts > 0 { $0.field("debts", decimal: reserve.debts, scale: scale) }
       guard let reserve, let holding = reserve.holding else { return }
       $0.field("held", decimal: holding.amount, scale: scale)
       $0.field("inFlight", decimal: reserve.inFlight, scale: scale)

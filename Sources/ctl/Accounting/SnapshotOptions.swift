@@ -27,9 +27,9 @@ struct SnapshotOptions: ParsableArguments {
   @OptionGroup var rateLimit: RateLimitOptions
   @OptionGroup var cluster: ClusterOptions
 
-  var scratchFolder: String {
-    scratch ?? getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
-  }
+  static var usualScratch: String { getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp" }
+
+  var scratchFolder: String { scratch ?? Self.usualScratch }
 
   /// Opens the snapshot and passes it to `body`, together with the new file `path`. The file is
   /// kept only if `body` succeeds.

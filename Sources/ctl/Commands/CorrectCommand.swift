@@ -8,8 +8,8 @@ struct CorrectCommand: ParsableCommand {
     commandName: "correct",
     abstract: "Correct a misbooked or recalled deposit, or compensate an erroneous trade.",
     discussion: """
-      The original record stays as it is, and its corrections together cannot exceed its amount. No balance goes \
-      below zero: if the customer has spent the funds, let the fee account pay the rest.
+      The original record stays as it is, and its corrections together cannot exceed its amount. If the customer \
+      has spent a deposit, the rest becomes a debt.
       """)
   @Argument(
     help:

@@ -8,7 +8,10 @@ import Support
 struct ReportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "report", abstract: "Print accounting reports.",
-    subcommands: [Totals.self, Fees.self, Statement.self, Balances.self, Journal.self])
+    subcommands: [
+      Totals.self, Fees.self, Statement.self, Balances.self, Journal.self, Customers.self,
+      Orders.self,
+    ])
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -67,17 +70,30 @@ struct ReportCommand: ParsableCommand {
     func run() throws {
       try cluster.show(.get("custody/holdings")) { response in
         var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "STATUS")
+        var notes: [String] = []
         for item in response["holdings"]?.elements ?? [] {
           let isReported = item["reported"] != .bool(false)
           let problem = isReported ? "LESS THAN OWED" : "NO WALLET REPORT"
           table.add(
             item.cell("asset"), item.cell("owed"), isReported ? item.cell("held") : "-",
             item.cell("inFlight"), item.cell("fees"), isReported ? item.time("toldAt") : "-",
-            item["short"] == .bool(true) ? problem : isReported ? "covered" : "")
+            item["short"] == .bool(true)
+              ? problem
+              : item["reconciled"] == .bool(false)
+                ? "DIFFERS FROM THE BANK" : isReported ? "covered" : "")
+          for (key, text) in Self.sums where Double(item.cell(key)) ?? 0 > 0 {
+            notes.append("\(item.cell(key)) \(item.cell("asset")) \(text)")
+          }
         }
-        return table.text
+        return ([table.text] + notes).joined(separator: "\n")
       }
     }
+
+    private static let sums = [
+      ("unassigned", "have arrived without an owner, and are owed too (exctl unassigned list)"),
+      ("unassignedPayments", "have left without an owner (exctl unassigned list)"),
+      ("debts", "are owed by customers, and count as no holding (exctl debt list)"),
+    ]
   }
 }
 
@@ -98,6 +114,12 @@ extension ReportCommand {
 
     func run() throws {
       let wanted = try at.map { try CivilTime.Span("--at", $0).end }
+      guard try ledger.source.isPermitted() else {
+        return try ledger.download { download in
+          let time = try download.open(until: wanted)
+          return (try download.writeBalances(at: time), ["at": time])
+        }
+      }
       try ledger.write { reports in
         let time = try reports.snapshot.cutOff(wanted)
         return (try reports.writeBalances(at: time), ["at": time])
@@ -108,9 +130,7 @@ extension ReportCommand {
   struct Journal: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "journal", abstract: "Write the double-entry journal of a period as CSV.",
-      discussion: LedgerOptions.discussion
-        + " The treasury, auditor and reporting roles get the same journal from the admin API instead."
-    )
+      discussion: LedgerOptions.discussion)
     @Option(
       help: ArgumentHelp(
         "The start of the period. A date means the start of that day.", valueName: "time"))
@@ -135,7 +155,14 @@ extension ReportCommand {
 
     func run() throws {
       let (start, wanted) = try period()
-      guard try ledger.source.isPermitted() else { return try download(from: start, to: wanted) }
+      guard try ledger.source.isPermitted() else {
+        return try ledger.download { download in
+          let end = try download.open(until: wanted, from: start)
+          let lines = try download.writeJournal(
+            from: start, to: end, scratch: ledger.source.scratchFolder)
+          return (lines, ["from": start, "to": end])
+        }
+      }
       try ledger.write { reports in
         let end = try reports.snapshot.cutOff(wanted)
         // Rejects a period that starts after the snapshot.
@@ -143,32 +170,6 @@ extension ReportCommand {
         let lines = try reports.writeJournal(start..<end, scratch: ledger.source.scratchFolder)
         return (lines, ["from": start, "to": end])
       }
-    }
-
-    /// Reads the journal from the admin API. A snapshot holds credentials, so only admins may have one.
-    private func download(from start: Int64, to wanted: Int64?) throws {
-      let (client, file) = (try ledger.source.cluster.client(), try OutputFile(ledger.file))
-      let latest = try client.send(.post("reports/journal") { _ in })["end"]?.integer ?? 0
-      let end = wanted ?? latest
-      guard max(start, end) <= latest else {
-        throw CtlFailure(
-          "\(CivilTime.text(max(start, end))) UTC is in the future; use an earlier time")
-      }
-      var journal = try JournalFile(scratch: ledger.source.scratchFolder)
-      var after: String? = ""
-      while let cursor = after {
-        let page = try client.send(.get("reports/journal?from=\(start)&to=\(end)\(cursor)"))
-        for json in page["lines"]?.elements ?? [] {
-          guard let line = JournalLine(json) else {
-            throw CtlFailure("the node sent an invalid line of the journal; upgrade exctl")
-          }
-          try journal.add(line)
-        }
-        after = page["next"]?.text.map { "&after=\($0)" }
-      }
-      let lines = try journal.write(to: file)
-      try file.finish()
-      ledger.show(["from": start, "to": end], lines: lines)
     }
   }
 }
@@ -178,7 +179,8 @@ struct LedgerOptions: ParsableArguments {
   static let discussion = """
     The report is computed from a snapshot, so it does not delay trading. The snapshot must be \
     newer than the cut-off time. Times are in UTC (2030-12-31T18:00) or have an offset \
-    (2030-12-31T19:00+01:00).
+    (2030-12-31T19:00+01:00). The treasury, auditor and reporting roles get the same file from the \
+    admin API instead.
     """
 
   @Option(help: "The CSV file to write. An existing file is replaced.") var file: String
@@ -206,7 +208,16 @@ struct LedgerOptions: ParsableArguments {
     show(times, lines: lines, snapshotIndex: index)
   }
 
-  func show(_ times: KeyValuePairs<String, Int64>, lines: Int, snapshotIndex: UInt64? = nil) {
+  /// Runs a report on the admin API. A snapshot holds credentials, so only admins may have one.
+  func download(_ report: (LedgerDownload) throws -> (Int, KeyValuePairs<String, Int64>)) throws {
+    let download = LedgerDownload(client: try source.cluster.client(), file: try OutputFile(file))
+    let (lines, times) = try report(download)
+    try download.file.finish()
+    show(times, lines: lines)
+  }
+
+  private func show(_ times: KeyValuePairs<String, Int64>, lines: Int, snapshotIndex: UInt64? = nil)
+  {
     var fields = [JSONValue.Field("file", .string(file))]
     fields += times.map { .init($0.key, .string(CivilTime.iso($0.value))) }
     fields.append(.init("lines", .number("\(lines)")))

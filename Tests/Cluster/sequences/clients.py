@@ -107,6 +107,12 @@ class Admin(Client):
     def argument(self, value, values):
         return values.percent(value)
 
+    def encode(self, method, fields, values):
+        """Sends `file` as the body, and the other fields as the query."""
+        if "file" not in fields:
+            return super().encode(method, fields, values)
+        return values.form({name: value for name, value in fields.items() if name != "file"}), fields["file"]
+
 
 class Staff:
     """Makes a change with the admin token, or as an operator whose proposal another one approves."""

@@ -17,6 +17,7 @@ def source(name):
 def routes(name):
     """Reads a table in which each HTTP method is followed by a path. Fails on a row of any other form."""
     table = source(name).replace("OpenIDRegistration.returnPath", '"openid/return"')
+    table = table.replace("AdminAPI.uploadRoute", '"bank/statements"')
     rows = re.findall(r'"([A-Z]+)"(?:,\s*(?:path: )?"([^"]+)")?', table)
     assert all(path for _, path in rows), f"{name}.swift has a route whose path is not a string literal"
     return [f"{method} {path}" for method, path in rows]

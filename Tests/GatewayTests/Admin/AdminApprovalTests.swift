@@ -85,7 +85,7 @@ import Wire
     } else {
       let id = try #require(
         field(admin.get("deposits/untagged", as: logins["ann"]), "deposits", "0", "id"))
-      #expect(try post("deposits/dismiss", #"{"id":"\#(id)"}"#, by: "ann").status == 200)
+      try approve(try post("deposits/dismiss", #"{"id":"\#(id)"}"#, by: "ann"))
     }
     #expect(field(try post("proposals/\(number)/approve", by: "ben"), "code") == code)
   }

@@ -105,6 +105,7 @@ import Testing
     let auditor = try admin.addOperator("ann", "auditor")
     let own = [
       "logout", "tickets", "tickets/end", "people/{user}/end-sessions", "reports/journal",
+      "reports/orders",
     ]
     for route in AdminRoute.all where route.method == "POST" && route.privileges != nil {
       guard !own.contains(route.path), route.privileges != [.manageOwnPasskeys] else { continue }
@@ -217,6 +218,11 @@ import Testing
     .returnDeposit: "Pay a held deposit back",
     .dismissFinding: "Dismiss a connector's finding",
     .confirmRestore: "End the hold on a network's funds after a restore",
+    .prepareBankWork: "Preview a bank statement; see the senders of unassigned items",
+    .exportPayouts: "Export a batch of payouts; download its file",
+    .reportUnassigned: "List a transfer without an owner",
+    .exportCustomers: "Export the customer list",
+    .exportOrders: "Export a market's orders",
     .bookNetworkFee: "Book a network fee",
     .clearReversal: "Clear a reversed deposit",
     .manageOperators:

@@ -203,7 +203,7 @@ import Testing
         #"{"id":"a/b","state":"\#(state)"}"#)
     }
     let routes = AdminRoute.all.map(\.path).filter { $0.hasPrefix("withdrawals/") }
-    let others = ["request", "claim", "release", "queue"]
+    let others = ["request", "claim", "release", "queue", "repeat"]
     #expect(Set(routes) == Set((steps.map(\.0) + others).map { "withdrawals/" + $0 }))
   }
 

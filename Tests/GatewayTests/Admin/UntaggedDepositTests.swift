@@ -8,13 +8,19 @@ import Testing
 @testable import Gateway
 
 @Suite struct UntaggedDepositTests {
-  @Test func `the list says when later records have displaced an undecided deposit`() throws {
+  @Test
+  func `a recorded deposit becomes an item, and the list says when older records are not read`()
+    throws
+  {
     let admin = try AdminFixture()
     func record(_ action: String, _ details: String) throws {
       let note = AuditNote(subject: .untaggedDeposits, action: action, details: details)
       try admin.venue.administer(.users(.note(note)))
     }
-    try record(UntaggedDeposit.reportAction, "network=XLM transaction=a1 output=0 status=confirmed")
+    try admin.venue.administer(.funds(.setNetwork(Network(asset: AssetID(1), name: "XLM"))))
+    try record(
+      UntaggedDeposit.reportAction,
+      "network=XLM transaction=a1 output=0 asset=BTC amount=1 status=confirmed")
     for number in 1..<UntaggedDeposit.recordsMax {
       try record(UntaggedDeposit.dismissAction, "id=\(number)")
     }
@@ -23,8 +29,7 @@ import Testing
     try record(UntaggedDeposit.dismissAction, "id=last")
     let over = admin.get("deposits/untagged")
     #expect(over.json["total"] == .null && field(over, "truncated") == "true")
-    // The displaced report still guards an assignment.
-    try admin.venue.administer(.funds(.setNetwork(Network(asset: AssetID(1), name: "XLM"))))
+    #expect(field(admin.get("unassigned"), "items", "0", "txId") == "a1")
     let assignment = #"{"account":"alice","asset":"BTC","network":"XLM","txId":"a1","amount":"2"}"#
     #expect(field(admin.post("deposits/assign", assignment), "code") == "mismatch")
   }

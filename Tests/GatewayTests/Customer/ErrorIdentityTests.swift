@@ -125,7 +125,8 @@ import Testing
         .depositDiffers, .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden,
         .transactionUnknown, .depositUnknown, .reviewRefused, .depositReported, .walletUnknown,
         .addressNotUnused, .correctionExceeds, .correctionProposed, .contradictsConnector,
-        .leaseHeld,
+        .notInBooks, .booksChanged, .bankBusy, .listedAsUnassigned, .paidInBatch,
+        .debitedByStatement, .destinationRefused, .leaseHeld,
       ])
   }
 

@@ -66,7 +66,10 @@ import Wire
       let sums = Dictionary(postings.map { ($0.asset, $0.amount) }, uniquingKeysWith: +)
       #expect(sums.values.allSatisfy { $0 == 0 }, "seed \(seed), \(entry)")
     }
-    #expect(Set(all.map(\.kind)) == Set(Posting.Kind.allCases).subtracting([.reversal]))
+    // Cluster/test_statements.py covers the postings of debts and unassigned items.
+    #expect(
+      Set(all.map(\.kind))
+        == Set(Posting.Kind.allCases).subtracting([.reversal, .debt, .unassigned]))
     #expect(all.contains { $0.entry.source == .prevented }, "seed \(seed)")
   }
 

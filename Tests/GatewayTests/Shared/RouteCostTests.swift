@@ -132,12 +132,13 @@ private final class GrowingVenue {
     "customer remainders", "admin reports/journal",
   ]
 
-  /// The routes that are unsupported, or need a node, a provider or another caller.
+  /// The routes that are unsupported, or need a node, a provider, a bank or another caller.
   private static let unserved: Set = [
     "/api/v3/historicalBlockTrades", "/api/v3/myAllocations", "/sapi/v1/accountSnapshot",
     "/sapi/v1/sub-account/transfer/subUserHistory", "customer verification",
     "customer openid/return", "admin demo", "admin log", "admin passkeys",
-    "admin snapshots/{n}/manifest", "admin snapshots/{n}/files/{file}",
+    "admin snapshots/{n}/manifest", "admin snapshots/{n}/files/{file}", "admin bank/transit",
+    "admin bank/payouts", "admin bank/batches/{n}", "admin bank/batches/{n}/file",
   ]
 
   @Test func `a query costs the size of its result, and an update the size of its change`() throws {

@@ -67,17 +67,25 @@ const credentials = () => ({
 /** @typedef {Record<string, string | number | null | undefined>} Query */
 
 /**
- * Reads once, because the pages poll. Empty parameters are left out.
- * @param {string} path @param {Query} [query] @returns {Promise<import('../net/request.js').Answer>}
+ * Returns a path with its query. Empty parameters are left out.
+ * @param {string} path @param {Query} query
  */
-export async function readAnswer(path, query = {}) {
+function target(path, query) {
   const given = Object.entries(query).filter(([, value]) => (value ?? '') !== '');
   // URLSearchParams would write a space as "+", which the admin API takes literally.
   const text = given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
+  return `${path}${text && `?${text}`}`;
+}
+
+/**
+ * Reads once, because the pages poll.
+ * @param {string} path @param {Query} [query] @returns {Promise<import('../net/request.js').Answer>}
+ */
+export async function readAnswer(path, query = {}) {
   const patience = new AbortController();
   const timer = setTimeout(() => patience.abort(), 12_000);
   const request = /** @type {const} */ ({ headers: credentials(), cache: 'no-store', signal: patience.signal });
-  const answer = await fetchAnswer(`/admin/v1/${path}${text && `?${text}`}`, request)
+  const answer = await fetchAnswer(`/admin/v1/${target(path, query)}`, request)
     .catch(fail)
     .finally(() => clearTimeout(timer));
   if (answer.status < 300) return answer;
@@ -105,7 +113,12 @@ function fail(error) {
 
 /** @param {string} path @param {object} body @param {Record<string, string>} [headers] @param {number} [patience] */
 function post(path, body, headers, patience) {
-  const request = { method: 'POST', headers: { ...credentials(), ...headers }, body: JSON.stringify(body) };
+  const content = body instanceof Blob ? body : JSON.stringify(body);
+  const request = { method: 'POST', headers: { ...credentials(), ...headers }, body: content };
+  // A large statement or batch takes seconds, and a second copy would only collide with the first.
+  if (/^bank\/(statements|payouts)/.test(path)) {
+    return sendChange(`/admin/v1/${path}`, request, { patience: 120_000, pace: 80 });
+  }
   // Each copy of these issues a link and revokes the previous one, so none may leave while another is on its way.
   const pace = /^people(\/\d+\/link)?$/.test(path) ? 50 : undefined;
   return sendChange(`/admin/v1/${path}`, request, { patience, pace });
@@ -135,6 +148,12 @@ async function postProven(path, body) {
  * @param {string} path @param {object} [body] @returns {Promise<any>} rejected with `Refused`
  */
 export const write = (path, body = {}) => postProven(path, body).catch(fail);
+
+/**
+ * Makes a change whose body is a file.
+ * @param {string} path @param {Query} query @param {Blob} file
+ */
+export const upload = (path, query, file) => write(target(path, query), file);
 
 /** @param {{ name: string, password: string, code: string }} fields @returns {Promise<{ token: string }>} */
 export const logIn = (fields) => postProven('login', fields).catch(withoutDoubt).catch(fail);

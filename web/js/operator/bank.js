@@ -1,14 +1,60 @@
-// bank: books incoming bank transfers, and marks outgoing ones as sent, confirmed or failed.
-// Not here: the lists that offer these actions (deposits, withdrawals).
+// bank: the bank accounts, their bookings in transit, and the booking of one transfer by hand.
+// Not here: importing a statement (statements), payouts (payouts).
 
 import { bank as w } from '../text/operator-bank.js';
 import { desk } from '../text/operator-desk.js';
+import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { Refused, write } from './api.js';
+import { Refused, read, write } from './api.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
+import { list } from './list.js';
 import { networkField } from './networks.js';
-import { action, sum } from './parts.js';
+import { action, actions, badge, brief, customer, facts, number, sum, when, whole } from './parts.js';
+import { payoutActions, showLate } from './payouts.js';
+import { proposalMark } from './proposals.js';
+import { importStatement } from './statements.js';
+
+/**
+ * @typedef {{ asset: string, network: string, lastDay: string | null, closing: string, inTransit: string,
+ *   difference: string, overdue: number, reconciled: boolean, latePayouts: number, busy: boolean }} Account
+ * @typedef {{ id: string, asset: string, account: string, amount: string, txId: string, bookedAt: number,
+ *   overdue: boolean }} Booking
+ */
+
+/** @returns {Promise<Account[]>} */
+const readAccounts = async () => (await read('bank/accounts')).accounts;
+
+/** @param {Account} one */
+function standing(one) {
+  if (one.busy) return w.busy;
+  if (!one.lastDay) return badge(w.noStatement);
+  return one.reconciled ? w.reconciled : badge(w.differs(number(one.difference)));
+}
+
+export function accounts() {
+  return list({
+    ...w.accounts,
+    name: 'banks',
+    load: async () => ({ items: await readAccounts() }),
+    cells: (one) => [
+      `${one.asset}, ${one.network}`,
+      one.lastDay ?? words.none,
+      ...[one.closing, one.inTransit].map((amount) => (one.lastDay ? number(amount) : words.none)),
+      actions(
+        standing(one),
+        one.latePayouts > 0 && action(w.late(one.latePayouts), () => prepare(() => showLate(one)), true),
+      ),
+      actions(
+        needs(
+          action(w.statement.title, () => importStatement(one)),
+          'bookFunds',
+        ),
+        ...payoutActions(one),
+      ),
+    ],
+  });
+}
 
 async function book() {
   const bank = await networkField((one) => one.addressFormat === 'iban' && one.deposits);
@@ -46,36 +92,59 @@ async function book() {
   });
 }
 
-export const bookAction = () =>
-  needs(
-    action(w.book, () => prepare(book)),
-    'bookFunds',
-  );
-
 /**
- * Returns the actions for a withdrawal to a bank account that no connector has claimed.
- * @param {import('./withdrawals.js').Withdrawal} one @param {() => Node} details
+ * Returns the first bookings in transit of an asset, or of all assets. The overdue ones come first.
+ * @param {string} [asset] @returns {Promise<Booking[]>}
  */
-export function paymentActions(one, details) {
-  /** @param {keyof typeof w.steps} step @param {import('./forms.js').Spec[]} fields @param {string} privilege */
-  function offer(step, fields, privilege) {
-    const { label, text, yes } = w.steps[step];
-    const isBad = step === 'fail';
-    /** @param {import('./forms.js').Values} values */
-    async function change(values) {
-      const result = await write(`withdrawals/${step}`, { id: one.id, ...values });
-      return step === 'sent' && result.repeated ? { told: w.wasSent } : result;
-    }
-    const title = isBad ? label : `${label}: ${sum(one)}`;
-    const open = () => confirm({ title, text, body: [details()], fields, yes, isBad, change });
-    return needs(action(label, open, isBad), privilege);
-  }
+export async function readTransit(asset) {
+  const banks = (await readAccounts()).filter((one) => one.lastDay && one.asset === (asset ?? one.asset));
+  const pages = await Promise.all(
+    banks.map(({ asset, network }) => read('bank/transit', { asset, network, limit: 200 })),
+  );
+  // A booking without a network is listed for each of its asset's banks.
+  return [...new Map(pages.flatMap((page) => page.bookings).map((one) => [`${one.asset} ${one.id}`, one])).values()];
+}
 
-  if (!one.bank || one.connector) return [];
-  if (one.state === 'approved') return [offer('sent', [], 'settleWithdrawal')];
-  if (one.state !== 'sent') return [];
-  return [
-    offer('confirm', [{ name: 'txId', label: w.txId }], 'settleWithdrawal'),
-    offer('fail', [NOTE], 'failWithdrawal'),
-  ];
+/** @param {Booking} one */
+function undo(one) {
+  confirm({
+    title: `${w.undo}: ${sum(one)}`,
+    text: w.undoText,
+    body: [
+      facts([
+        [desk.review.customer, one.account],
+        [w.txId, whole(one.txId)],
+      ]),
+    ],
+    fields: [NOTE],
+    yes: w.undo,
+    isBad: true,
+    change: ({ note }) => write('bank/transit/undo', { id: one.id, asset: one.asset, note }),
+  });
+}
+
+export function transit() {
+  return list({
+    ...w.transit,
+    name: 'transit',
+    tools: needs(
+      action(w.book, () => prepare(book)),
+      'bookFunds',
+    ),
+    load: async () => ({ items: await readTransit() }),
+    cells: (one) => [
+      when(one.bookedAt),
+      customer(one.account, ['', 'fees'].includes(one.account) ? 2 : undefined),
+      sum(one),
+      brief(one.txId),
+      one.overdue ? badge(w.overdue) : w.expected,
+      actions(
+        proposalMark('id', one.id),
+        needs(
+          action(w.undo, () => undo(one), true),
+          'bookFunds',
+        ),
+      ),
+    ],
+  });
 }

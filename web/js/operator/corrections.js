@@ -51,11 +51,10 @@ function correct(one) {
     { name: 'kind', label: w.kind, options: w.kinds },
     { name: 'to', label: w.recipient, hint: w.recipientHint, isOptional: true },
     { name: 'amount', label: desk.review.amount, kind: 'amount', unit: asset, value: amount },
-    { name: 'from', label: w.payer, options: w.payers, value: 'customer' },
   ];
   open({ title: `${w.correct}: ${sum(one)}`, text: w.correctText, body: [body], fields }, async (values) => {
     if ((values.kind === 'move') !== Boolean(values.to)) throw new Refused(400, `to ${w.recipientWrong}`);
-    const request = { corrects, asset, from: values.from === 'fees' ? FEES : undefined };
+    const request = { corrects, asset };
     if (values.kind === 'recall') return { request: { ...request, recall: true } };
     if (values.kind === 'fees') return { request: { ...request, to: FEES } };
     const { account, email } = await identify(values.to);
@@ -89,7 +88,7 @@ function compensate(trade, account) {
   const { base = '', quote = '' } = store.state.markets.find(({ name }) => name === trade.symbol) ?? {};
   const [buyer, seller] = trade.isBuyer ? [account, trade.counterparty] : [trade.counterparty, account];
   /** @type {Record<string, string>} */
-  const options = { [FEES]: w.payers.fees };
+  const options = { [FEES]: w.fees };
   if (buyer) options[buyer] = w.buyer(buyer);
   if (seller) options[seller] = w.seller(seller);
   /** @type {import('./forms.js').Spec[]} */

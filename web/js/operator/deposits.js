@@ -1,16 +1,13 @@
-// deposits: deposits that are held, pending, reversed or without a valid tag.
-// Not here: a customer's past deposits (customer).
+// deposits: deposits that are held, pending or reversed.
+// Not here: a customer's past deposits (customer), those without an owner (unassigned).
 
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
 import { write } from './api.js';
-import { bookAction } from './bank.js';
-import { identify } from './customers.js';
-import { NOTE, confirm, prepare, tell } from './forms.js';
+import { NOTE, confirm } from './forms.js';
 import { byOffset, list } from './list.js';
-import { networkField } from './networks.js';
 import { action, actions, badge, brief, customer, facts, sum, when, whole } from './parts.js';
 import { proposalMark } from './proposals.js';
 
@@ -75,120 +72,6 @@ function offer(one, name) {
   );
 }
 
-/**
- * @typedef {{ id: string, asset: string, amount: string, network: string, txId: string, output: number, tag: string,
- *   confirmed: boolean, reportedAt: number }} Untagged
- */
-
-/** @type {import('./forms.js').Spec} */
-const OWNER = { name: 'account', label: desk.review.customer, hint: w.ownerHint };
-
-/** @param {import('./forms.js').Values} values */
-async function assignEffect(values) {
-  const one = await identify(values.account);
-  return w.assignEffect(one.email ? `${one.account} (${one.email})` : one.account);
-}
-
-/** @param {import('./forms.js').Values} values */
-async function book({ account, asset, network, txId, output, amount, evenIfDismissed }) {
-  const owner = (await identify(account)).account;
-  const deposit = { asset, network, txId, output, amount };
-  const result = await write('deposits/assign', { account: owner, ...deposit, evenIfDismissed });
-  return result.repeated ? { told: w.repeated } : result;
-}
-
-/** @param {Untagged} one */
-const reported = (one) =>
-  facts([
-    [desk.review.amount, el('strong', {}, sum(one))],
-    [desk.review.network, one.network],
-    [w.transaction, whole(one.txId)],
-    [w.output, String(one.output)],
-    [desk.review.tag, one.tag ? whole(one.tag) : w.noTag],
-    [w.lastReport, badge(one.confirmed ? w.confirmed : w.unconfirmed, !one.confirmed)],
-  ]);
-
-/** @param {Untagged} one */
-function assign(one) {
-  confirm({
-    title: `${w.assign}: ${sum(one)}`,
-    text: one.confirmed ? w.assignText : w.unconfirmedText,
-    body: [reported(one)],
-    fields: [OWNER],
-    review: 'all',
-    effect: assignEffect,
-    yes: w.assignYes,
-    change: ({ account }) => book({ ...one, account }),
-  });
-}
-
-/** @param {Untagged} one */
-function dismiss(one) {
-  confirm({
-    title: `${w.dismiss}: ${sum(one)}`,
-    text: w.dismissText,
-    body: [reported(one)],
-    fields: [NOTE],
-    yes: w.dismiss,
-    isBad: true,
-    change: ({ note }) => write('deposits/dismiss', { id: one.id, note }),
-  });
-}
-
-async function assignUnlisted() {
-  const shared = await networkField((one) => !!one.sharedAddress && one.addressFormat !== 'iban');
-  if (!shared) return tell(w.noShared);
-  confirm({
-    title: w.unlisted,
-    text: w.unlistedText,
-    fields: [
-      shared,
-      OWNER,
-      { name: 'txId', label: w.transaction, kind: 'word' },
-      { name: 'output', label: w.output, kind: 'integer', value: 0 },
-      { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
-      { name: 'evenIfDismissed', label: w.evenIfDismissed, kind: 'flag', hint: w.dismissedHint },
-    ],
-    review: 'all',
-    effect: assignEffect,
-    yes: w.assignYes,
-    change(values) {
-      const [asset, network] = values.network.split(' ');
-      return book({ ...values, asset, network });
-    },
-  });
-}
-
-export function untagged() {
-  return list({
-    ...w.untagged,
-    name: 'untagged',
-    tools: needs(
-      action(w.unlisted, () => prepare(assignUnlisted)),
-      'bookFunds',
-    ),
-    load: byOffset('deposits/untagged', 'deposits', {}, w.truncated),
-    cells: (/** @type {Untagged} */ one) => [
-      when(one.reportedAt),
-      sum(one),
-      el('span', {}, `${one.network}, `, brief(one.txId)),
-      brief(one.tag || w.noTag),
-      badge(one.confirmed ? w.confirmed : w.unconfirmed, !one.confirmed),
-      actions(
-        proposalMark('id', one.id),
-        needs(
-          action(w.assign, () => assign(one)),
-          'bookFunds',
-        ),
-        needs(
-          action(w.dismiss, () => dismiss(one), true),
-          'holdDeposit',
-        ),
-      ),
-    ],
-  });
-}
-
 /** @param {string} [review] */
 const loader = (review) => byOffset('deposits/queue', 'deposits', { review });
 
@@ -226,7 +109,6 @@ export function pending() {
     name: 'deposits',
     columns: [...words.deposits.columns, `${w.confirmations}>`, words.orders.status, ' >'],
     none: words.deposits.none,
-    tools: bookAction(),
     load: loader(),
     cells: (one) => [
       ...start(one),

@@ -21,7 +21,8 @@ const w = desk.finance;
 /**
  * @typedef {{ network: string, wallet: string, amount: string, toldAt: number, counted?: boolean }} Wallet
  * @typedef {{ asset: string, held: string, owed: string, fees: string, inFlight: string, uncredited: string,
- *   missing: string, short: boolean, reported: boolean, toldAt: number, wallets: Wallet[] }} Holding
+ *   unassigned: string, missing: string, short: boolean, reconciled: boolean, reported: boolean, toldAt: number,
+ *   wallets: Wallet[] }} Holding
  */
 
 /** @returns {Promise<Holding[]>} */
@@ -45,10 +46,11 @@ export function summary() {
     },
     show({ holdings, rest: [reversals, payments, deposits, found], backup }) {
       const missing = holdings.filter((one) => one.short).map((one) => `${number(one.missing)} ${one.asset}`);
-      const cover = missing.length ? m.short(missing) : holdings.length ? m.enough : m.untold;
+      const differs = holdings.some((one) => !one.reconciled);
+      const cover = missing.length ? m.short(missing) : differs ? m.differs : holdings.length ? m.enough : m.untold;
       return [
         facts([
-          [m.held, marked(cover, missing.length > 0)],
+          [m.held, marked(cover, missing.length > 0 || differs)],
           [m.findings, marked(String(found.total), found.total > 0)],
           [m.reversed, marked(String(reversals.total), reversals.total > 0)],
           [m.underway, String(payments.total)],
@@ -96,6 +98,9 @@ export function findings() {
   });
 }
 
+/** @param {Holding} one */
+const waiting = (one) => units(one.uncredited) + units(one.unassigned);
+
 export function holdings() {
   return list({
     ...words.holdings,
@@ -103,10 +108,11 @@ export function holdings() {
     load: async () => ({ items: await readHoldings() }),
     cells: (one) => [
       el('strong', {}, one.asset),
-      ...[one.owed, one.fees, one.uncredited].map(number),
+      ...[one.owed, one.fees].map(number),
+      text(waiting(one)),
       one.reported ? number(one.held) : words.none,
       number(one.inFlight),
-      marked(text(units(one.held) + units(one.inFlight) - units(one.owed) - units(one.uncredited)), one.short),
+      marked(text(units(one.held) + units(one.inFlight) - units(one.owed) - waiting(one)), one.short),
       one.reported ? when(one.toldAt) : words.money.untold,
     ],
   });

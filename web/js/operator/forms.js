@@ -35,7 +35,7 @@ function control(spec) {
     ({ element, select: input } = choice(label, options));
     input.value = String(value ?? Object.keys(options)[0] ?? '');
   } else {
-    const type = kind === 'date' ? 'date' : kind === 'time' ? 'datetime-local' : kind === 'password' ? kind : 'text';
+    const type = kind === 'time' ? 'datetime-local' : ['date', 'password', 'file'].includes(kind) ? kind : 'text';
     ({ element, input } = field(label, { type, value: editable(kind, value) }));
     const suffix = kind === 'percent' ? '%' : unit;
     if (suffix) input.after(el('span', { class: 'unit', 'aria-hidden': 'true' }, suffix));
@@ -56,7 +56,8 @@ function control(spec) {
     /** @param {string} [asset] @returns {{ value?: unknown, problem?: string }} */
     read(asset) {
       if (box instanceof HTMLInputElement && kind === 'flag') return { value: box.checked };
-      const found = parse(kind, box.value, asset ?? unit);
+      /** @type {{ value?: unknown, problem?: string }} */
+      const found = 'files' in box && box.files ? { value: box.files[0] } : parse(kind, box.value, asset ?? unit);
       return found.value === undefined && !found.problem && !spec.isOptional ? { problem: words.form.missing } : found;
     },
   };
@@ -70,6 +71,7 @@ export function shown({ kind, unit, options, zero }, value) {
   if (kind === 'flag') return value ? words.people.yes : words.people.no;
   if ((value ?? '') === '') return words.none;
   if (zero && !Number(value)) return zero;
+  if (kind === 'file') return value.name;
   if (kind === 'percent') return percent(value);
   if (kind === 'time') return value.replace('T', ' ');
   const isNumber = kind === 'amount' || kind === 'integer';
@@ -78,11 +80,12 @@ export function shown({ kind, unit, options, zero }, value) {
 
 /**
  * Opens the dialog for a change. With `review`, a second step lists the new values before they are sent: all of them,
- * or only those that differ from the current ones. `effect` adds a sentence to that step, and may reject the values.
+ * or only those that differ from the current ones. `effect` adds a sentence to that step or replaces it, and may reject
+ * the values.
  * Without `yes`, the dialog only shows its contents.
  * @param {{ title: string, text: string, yes?: string, isBad?: boolean, isWide?: boolean, body?: Node[],
  *   fields?: Spec[], review?: 'all' | 'changes',
- *   effect?: (values: Values, changed: Values) => string | Promise<string>,
+ *   effect?: (values: Values, changed: Values) => string | Promise<string | HTMLElement>,
  *   other?: HTMLElement, change?: (values: Values, changed: Values) => Promise<any> }} question
  */
 export function confirm(question) {
@@ -121,7 +124,8 @@ export function confirm(question) {
       const old = review === 'changes' && el('span', { class: 'soft' }, `${shown(spec, spec.value)} → `);
       return /** @type {[string, Node]} */ ([spec.label, el('span', {}, old, now)]);
     });
-    summary.replaceChildren(facts(lines), el('p', {}, await question.effect?.(values, picked(values, changed))));
+    const effect = await question.effect?.(values, picked(values, changed));
+    summary.replaceChildren(...(effect instanceof HTMLElement ? [effect] : [facts(lines), el('p', {}, effect)]));
     step(true);
   }
 

@@ -6,9 +6,11 @@ import { words } from '../text/operator.js';
 import { acceptance } from './accept.js';
 import { applyPrivileges, can, needs } from './access.js';
 import { hasTicket, onCode } from './api.js';
+import * as bank from './bank.js';
 import { checklist } from './checklist.js';
 import { customerPage } from './customer.js';
 import * as customers from './customers.js';
+import { debts } from './debts.js';
 import * as deposits from './deposits.js';
 import * as finance from './finance.js';
 import { askCode, toast } from './forms.js';
@@ -21,6 +23,7 @@ import { openOrders } from './orders.js';
 import * as overview from './overview.js';
 import { logo } from './parts.js';
 import { passkeys } from './passkeys.js';
+import { batches } from './payouts.js';
 import { proposals } from './proposals.js';
 import { restore } from './restore.js';
 import * as settings from './settings.js';
@@ -30,6 +33,7 @@ import { store } from './state.js';
 import * as tiers from './tiers.js';
 import { totals } from './totals.js';
 import * as trail from './trail.js';
+import { unassigned } from './unassigned.js';
 import * as watch from './watch.js';
 import * as withdrawals from './withdrawals.js';
 
@@ -62,11 +66,13 @@ const pages = {
     { element: proposals(), refresh: watch.people },
     withdrawals.queue(),
     deposits.held(),
-    deposits.untagged(),
+    unassigned(),
+    debts(),
     deposits.reversals(),
     withdrawals.payments(),
     deposits.pending(),
   ),
+  bank: page('bank', bank.accounts(), batches(), bank.transit()),
   markets: page('markets', markets.markets(), markets.assets(), tiers.schedule()),
   orders: page('orders', openOrders()),
   money: page('money', totals(), finance.findings(), finance.holdings(), finance.wallets(), finance.fees()),
@@ -185,7 +191,7 @@ store.on(['nodes', 'queues', 'proposals'], () => {
   /** @type {Record<string, number>} */
   const waiting = {
     customers: state.signUps,
-    reviews: state.withdrawals + state.held + state.untagged + state.proposals.length,
+    reviews: state.withdrawals + state.held + state.unassigned + state.debts + state.proposals.length,
   };
   names.forEach((name, at) => {
     say(counts[at], waiting[name] ? String(waiting[name]) : '');

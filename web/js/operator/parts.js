@@ -54,6 +54,18 @@ export const tableRow = (columns, cells) =>
   );
 
 /**
+ * A panel with a table whose rows do not change.
+ * @param {string} title @param {string[]} columns @param {Child[][]} lines @param {string} [remark]
+ */
+export function fixedTable(title, columns, lines, remark = '') {
+  const { element, body, note } = frame(title, 'fixed', columns);
+  body.append(...lines.map((cells) => tableRow(columns, cells)));
+  say(note, remark);
+  note.hidden = !remark;
+  return element;
+}
+
+/**
  * The width that each stacked table needs to show its columns side by side.
  * @type {WeakMap<Element, number>}
  */

@@ -9,6 +9,7 @@ import { write } from './api.js';
 import { confirm } from './forms.js';
 import { action, actions, facts, harmless, panel, texts, untrusted, when } from './parts.js';
 import { store } from './state.js';
+import { importStatement } from './statements.js';
 
 const { state } = store;
 const w = words.proposals;
@@ -21,7 +22,7 @@ export const nameOf = (id) => state.people.find((one) => one.person === id)?.nam
 /** @param {Proposal} one */
 function described({ command, named, previous = {} }) {
   // These fields repeat a name that already stands in place of the id.
-  const pairs = named.split(' ').filter((pair) => !/^(account|to|parent)Name=/.test(pair));
+  const pairs = named.split(' ').filter((pair) => !/^(account|to|parent|payer)Name=/.test(pair));
   const old = Object.entries(previous).map(([name, value]) => `old.${name}=${value}`);
   return describe(command, [...pairs, ...old].join(' '), { isDone: false, markets: state.markets });
 }
@@ -34,6 +35,10 @@ function summary(one) {
 
 /** @param {Proposal} one @param {boolean} isYes */
 function decide(one, isYes) {
+  if (isYes && one.command === 'statement.import') {
+    const { asset, network } = Object.fromEntries(one.fields.map(({ name, value }) => [name, value]));
+    return importStatement({ asset, network }, one.number);
+  }
   const { sentence, lines } = described(one);
   const verb = isYes ? w.agree : one.person === state.person ? w.withdraw : w.refuse;
   /** @type {[string, Node][]} */

@@ -38,11 +38,12 @@ export const store = createStore({
   silentSince: 0,
   nodes: /** @type {Nodes | undefined} */ (undefined),
   figures: /** @type {Figures[]} */ ([]),
-  /** The lengths of the queues: pending sign-ups, withdrawals under review, and held and untagged deposits. */
+  /** The lengths of the queues: pending sign-ups, withdrawals under review, held deposits and so on. */
   signUps: 0,
   withdrawals: 0,
   held: 0,
-  untagged: 0,
+  unassigned: 0,
+  debts: 0,
   proposals: /** @type {Proposal[]} */ ([]),
   notice: /** @type {Notice | null} */ (null),
   /** When a snapshot was saved on this node, in seconds; 0: not since it started. */

@@ -7,7 +7,7 @@ import { words } from '../text/operator.js';
 
 /**
  * @typedef {'text' | 'word' | 'name' | 'amount' | 'percent' | 'integer' | 'flag' | 'choice' | 'date' | 'time'
- *   | 'password'} Kind
+ *   | 'password' | 'file'} Kind
  * `word` is an address or id, without white space. `name` is an upper-case word. `percent` is sent as a fraction.
  */
 

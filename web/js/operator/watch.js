@@ -72,10 +72,8 @@ export const queues = () =>
     keep('queues', async () => (state.signUps = (await read('customers?state=pending&limit=1')).total)),
     keep('queues', async () => (state.withdrawals = (await read('withdrawals/queue?limit=1')).total)),
     keep('queues', async () => (state.held = (await read('deposits/queue?review=held&limit=1')).total)),
-    keep('queues', async () => {
-      const { total, deposits } = await read('deposits/untagged?limit=100');
-      state.untagged = total ?? deposits.length;
-    }),
+    keep('queues', async () => (state.unassigned = (await read('unassigned?limit=1')).total)),
+    keep('queues', async () => (state.debts = (await read('debts?limit=1')).total)),
   ]);
 
 /**

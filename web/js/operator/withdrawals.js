@@ -8,7 +8,6 @@ import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { can, needs } from './access.js';
 import { read, write } from './api.js';
-import { paymentActions } from './bank.js';
 import { stateOf } from './customers.js';
 import { NOTE, confirm } from './forms.js';
 import { PAGE, byOffset, card, group, list } from './list.js';
@@ -42,7 +41,7 @@ const r = desk.review;
  */
 
 /** @param {Withdrawal} one @returns {string[][]} a label and an explanation for each cause of the review */
-const causesOf = (one) => [
+export const causesOf = (one) => [
   ...(one.review === 'screening' ? [r.causes.screening] : []),
   ...(one.reason ? [[r.flagged, desk.holdReason(one.reason)]] : []),
   ...one.causes.map((cause) => r.causes[cause] ?? [cause, cause]),
@@ -199,6 +198,19 @@ function release(one) {
 }
 
 /** @param {Withdrawal} one */
+function refund(one) {
+  confirm({
+    title: `${bank.refund}: ${sum(one)}`,
+    text: bank.refundText,
+    body: [details(one)],
+    fields: [NOTE],
+    yes: bank.refund,
+    isBad: true,
+    change: ({ note }) => write('withdrawals/fail', { id: one.id, note }),
+  });
+}
+
+/** @param {Withdrawal} one */
 function paymentState(one) {
   if (one.restoreHold) return badge(words.restore.held);
   return one.bank && one.state === 'approved' ? bank.ready : (desk.withdrawalStates[one.state] ?? one.state);
@@ -219,7 +231,13 @@ export function payments() {
       paymentState(one),
       actions(
         proposalMark('id', one.id),
-        ...paymentActions(one, () => details(one)),
+        one.bank &&
+          !one.connector &&
+          one.state === 'sent' &&
+          needs(
+            action(bank.refund, () => refund(one), true),
+            'failWithdrawal',
+          ),
         one.state === 'sending' &&
           needs(
             action(words.payments.release, () => release(one), true),

@@ -37,7 +37,7 @@ const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone'
 
 /** @param {Movement} one */
 function typeOf(one) {
-  if (one.corrects) return t('wallet.correction');
+  if (one.corrects) return t(one.corrects === 'debt' ? 'wallet.debt' : 'wallet.correction');
   return t(one.isTransfer ? 'wallet.transfer' : one.isOut ? 'wallet.withdrawal' : 'wallet.deposit');
 }
 /** @param {Movement} one */
@@ -107,7 +107,7 @@ export function movements() {
         say(reference, referenceOf(one));
         reference.title = [one.address, one.txId].filter(Boolean).join('\n');
         // Phones hide the column of the type.
-        say(state, t(one.corrects ? 'wallet.correction' : `movement.${one.isTransfer ? 'transferred' : one.state}`));
+        say(state, one.corrects ? typeOf(one) : t(`movement.${one.isTransfer ? 'transferred' : one.state}`));
         mood(state, { badge: !OVER.includes(one.state) });
         button.hidden = !canCancel(one);
       },

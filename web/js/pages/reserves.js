@@ -8,7 +8,7 @@ import { fetchSummary, saveJSON, table, when } from './proof.js';
 
 /**
  * @typedef {import('../core/sumtree.js').Tree &
- *   { held?: string, inFlight: string, uncredited?: string, reportedAt: string }} Asset
+ *   { held?: string, inFlight: string, uncredited?: string, unassigned?: string, reportedAt: string }} Asset
  */
 /** @typedef {{ network: string, blockHeight?: number, addresses: string[] }} Network */
 
@@ -37,7 +37,8 @@ function line(one) {
   const start = [el('b', {}, one.asset), text(owed)];
   if (!one.held)
     return [...start, el('span', { class: owed ? 'sell' : 'soft' }, t('reserves.unreported')), '', '', '', ''];
-  const [held, inFlight, uncredited] = [one.held, one.inFlight, one.uncredited ?? '0'].map((value) => units(value));
+  const [held, inFlight] = [units(one.held), units(one.inFlight)];
+  const uncredited = units(one.uncredited ?? '0') + units(one.unassigned ?? '0');
   const due = owed + uncredited;
   // The division rounds down, so a shortfall never appears as 100%.
   const percent = due ? `${text(((held + inFlight) * 10n ** 10n) / due, 2)}%` : '–';

@@ -4,7 +4,7 @@ export const corrections = {
   correct: 'Correct',
   correctText:
     'The deposit stays on record, and each customer gets an email about the correction. If the customer has spent ' +
-    'the funds, correct what is left, and let the fee account pay the rest.',
+    'the funds, the rest becomes a debt.',
   original: 'Original',
   kind: 'What happened',
   kinds: {
@@ -16,7 +16,7 @@ export const corrections = {
   recipientHint: 'Only for another customer: account name, email address or payment reference.',
   recipientWrong: 'must be entered if the funds belong to another customer, and otherwise be empty',
   payer: 'Paid by',
-  payers: { customer: 'This customer', fees: 'The fee account' },
+  fees: 'The fee account',
   undo: 'Undo',
   undoText: 'A new correction returns the funds to the account that paid them. The earlier one stays on record.',
   compensate: 'Compensate',

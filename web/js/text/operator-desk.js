@@ -314,37 +314,7 @@ const deposits = {
   },
   returnTo: 'Return address',
   returnHint: 'Ask the sender for it. The sending address may belong to another exchange.',
-  untagged: {
-    title: 'Deposits without a valid tag',
-    columns: ['Reported', 'Amount>', 'Transaction', 'Tag', 'Last report', ' >'],
-    none: 'No deposits without a valid tag.',
-  },
-  truncated:
-    'Older deposits may be missing, because this list reads only the newest 2,000 reports and dismissals. ' +
-    'To find them, search the audit log for deposit.untagged.',
-  evenIfDismissed: 'Assign even if it was dismissed',
-  dismissedHint: 'First check that the deposit was not refunded.',
-  noTag: 'Missing',
-  lastReport: 'Last report',
-  confirmed: 'Confirmed',
-  unconfirmed: 'Unconfirmed',
-  assign: 'Assign',
-  assignText: 'This credits the customer. First ask them for proof that they sent this deposit.',
-  unconfirmedText: 'It can be assigned once the connector reports it as confirmed.',
-  ownerHint: 'Account name, email address or deposit tag.',
-  dismiss: 'Dismiss',
-  dismissText: 'The deposit leaves this list, and no funds move. You can still assign it later as an unlisted deposit.',
-  unlisted: 'Assign an unlisted deposit',
-  unlistedText:
-    'Use this for a deposit to a shared address that is not in the list. ' +
-    'Copy its details from your wallet, because the exchange can check them only against a recent report.',
-  assignEffect: /** @param {string} account */ (account) =>
-    `The amount is credited to ${account}. This transaction output cannot be assigned again.`,
-  assignYes: 'Credit customer',
   assetAndNetwork: 'Asset and network',
-  output: 'Output index',
-  repeated: 'This deposit was already assigned to the customer. Nothing was credited again.',
-  noShared: 'No network uses a shared address, so no deposit needs a tag.',
 };
 
 const markets = {

@@ -30,6 +30,8 @@ const counted = (unit) => (value) => many(Number(value), unit);
  * @type {Format}
  */
 const time = (value) => (/^\d{16}$/.test(value) ? isoMoment(Number(value) / 1000) : value === '0' ? 'none' : value);
+/** @type {Format} */
+const day = (value, fields) => time(value, fields).slice(0, 10);
 /** @param {Record<string, string>} names @returns {Format} */
 const oneOf = (names) => (value) => (Object.hasOwn(names, value) ? names[value] : value);
 
@@ -84,6 +86,14 @@ const FIELDS = {
   holder: ['Account holder'],
   newLogin: ['Owner’s address'],
   firstAddress: ['The owner’s address was the account’s first'],
+  firstDay: ['First day', day],
+  lastDay: ['Last day', day],
+  opening: ['Opening balance', asset],
+  closing: ['Closing balance', asset],
+  layout: ['CSV layout'],
+  party: ['Other party'],
+  paid: ['Paid', amountIn('paidAsset')],
+  left: ['Debt left', asset],
   due: ['Owed', asset],
   held: ['Held', asset],
   fee: ['Withdrawal fee', asset],
@@ -187,6 +197,6 @@ export function unescaped(name, value) {
   const decoded = value.replace(/(%20|%[89a-f][\da-f])+/g, (run) =>
     new TextDecoder().decode(Uint8Array.from(run.slice(1).split('%'), (byte) => parseInt(byte, 16))),
   );
-  const isText = /^(old\.)?(note|reason|text|label|holder|lockedBy|similarTo|leftToCorrect)$/.test(name);
+  const isText = /^(old\.)?(note|reason|text|label|holder|lockedBy|similarTo|leftToCorrect|party|layout)$/.test(name);
   return isText || (/^(login|newLogin)$/.test(name) && /^[\p{L}\p{N}!-~]+$/u.test(decoded)) ? decoded : value;
 }

@@ -18,6 +18,12 @@ protocol HTTPService: AnyObject, Sendable {
   func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool)
   /// Converts a result to its HTTP response just before it is sent.
   func finish(_ response: Response, address: ClientAddress) -> HTTPResponse
+  /// Returns the size limit of a request that uploads a file, and the response if it is exceeded.
+  func upload(_ head: HTTPRequestHead) -> (bytesMax: Int, rejection: Response)?
+}
+
+extension HTTPService {
+  func upload(_ head: HTTPRequestHead) -> (bytesMax: Int, rejection: Response)? { nil }
 }
 
 /// The last handler of an HTTP pipeline.
@@ -68,6 +74,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private let presence = ClientPresence()
   private var context: ChannelHandlerContext?
   private var reading = Reading.idle
+  /// Set while the current request uploads a file.
+  private var upload: (bytesMax: Int, rejection: Response)?
   private var slots = CircularBuffer<Slot>()
   private var firstSlot: UInt64 = 0
   /// The responses that wait for an earlier one, by request number.
@@ -221,7 +229,10 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     if isRejected { return }
     var head = head
     if !head.uri.hasPrefix("/") { head.uri = HTTPHeadCheck.originForm(of: head.uri) }
-    if let status = HTTPHeadCheck.rejection(of: head) { return reject(Int(status.code)) }
+    upload = permit == nil ? service.upload(head) : nil
+    if let status = HTTPHeadCheck.rejection(of: head, bodyBytes: bodyBytes) {
+      return reject(Int(status.code))
+    }
     if head.headers.contains(name: "expect") {
       guard head.headers["expect"].map({ $0.lowercased() }) == ["100-continue"] else {
         return reject(417)
@@ -244,10 +255,15 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     return peer.address
   }
 
+  private var bodyBytes: Int { max(HTTPLimits.bodyBytes, upload?.bytesMax ?? 0) }
+
   private func add(_ buffer: ByteBuffer) {
     guard case .body(let head, var bytes) = reading else { return }
     reading = .idle
-    guard bytes.count + buffer.readableBytes <= HTTPLimits.bodyBytes else { return reject(413) }
+    guard bytes.count + buffer.readableBytes <= bodyBytes else { return reject(413) }
+    if upload != nil {
+      requestStart? += Int64(buffer.readableBytes) * HTTPLimits.uploadMicrosecondsPerByte
+    }
     bytes.append(contentsOf: buffer.readableBytesView)
     reading = .body(head, bytes)
   }
@@ -397,7 +413,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       ? AccessRecord(method: "-", path: "-", address: peer.announced ?? peer.address, apiKey: nil)
       : nil
     slots.append(Slot(keepAlive: false, omitBody: false, sender: peer.address, record: record))
-    complete(number, HTTPResponse(ServiceResponse.rejection(status)))
+    complete(
+      number,
+      HTTPResponse((status == 413 ? upload?.rejection : nil) ?? ServiceResponse.rejection(status)))
     flushIfNeeded()
   }
 

@@ -24,6 +24,8 @@ enum HTTPLimits {
   static let operatorConnections = 128
   /// The timeout for receiving a complete request.
   static let requestMicroseconds: Int64 = 15_000_000
+  /// The time that each byte of an upload adds to that timeout, which allows 100 KB/s.
+  static let uploadMicrosecondsPerByte: Int64 = 10
   /// The timeout for an idle connection.
   static let idleMicroseconds: Int64 = 75_000_000
   /// The timeout for a client that does not read its responses.
@@ -77,7 +79,9 @@ enum HTTPHeadCheck {
   }
 
   /// Returns the status to reject the request with, or `nil` if it is valid.
-  static func rejection(of head: HTTPRequestHead) -> HTTPResponseStatus? {
+  static func rejection(of head: HTTPRequestHead, bodyBytes: Int = HTTPLimits.bodyBytes)
+    -> HTTPResponseStatus?
+  {
     guard head.version == .http1_1 || head.version == .http1_0 else {
       return .httpVersionNotSupported
     }
@@ -94,10 +98,12 @@ enum HTTPHeadCheck {
     else {
       return .badRequest
     }
-    return bodyRejection(of: head)
+    return bodyRejection(of: head, bodyBytes)
   }
 
-  private static func bodyRejection(of head: HTTPRequestHead) -> HTTPResponseStatus? {
+  private static func bodyRejection(of head: HTTPRequestHead, _ bodyBytes: Int)
+    -> HTTPResponseStatus?
+  {
     let lengths = head.headers["content-length"]
     let encodings = head.headers["transfer-encoding"]
     if !encodings.isEmpty {
@@ -111,7 +117,7 @@ enum HTTPHeadCheck {
     guard lengths.count == 1, !length.isEmpty, length.utf8.count <= 18,
       length.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let bytes = Int(length)
     else { return .badRequest }
-    return bytes > HTTPLimits.bodyBytes ? .payloadTooLarge : nil
+    return bytes > bodyBytes ? .payloadTooLarge : nil
   }
 }
 

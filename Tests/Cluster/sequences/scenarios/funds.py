@@ -1,12 +1,14 @@
 """Funds arrive, move and leave: on a chain, through a bank and by hand."""
 
+from datetime import date
+
 from test_exctl import DONE, exctl
 
 from ..clients import REST, Admin, Staff
 from ..fixtures import PERMISSIONS, Asset, account, add_passkey, customer, service
 from ..reads import read
 from ..sequence import Unavailable
-from ..values import ANY, INT64, SYMBOL, UINT32, UNITS_MAX, WORD
+from ..values import ANY, INT64, LAST_TIME, SYMBOL, UINT32, UNITS_MAX, WORD
 from ..venue import HANG_SECONDS
 
 IBAN = "LC55HEMM000100010012001200023015"
@@ -88,6 +90,10 @@ def shared_address(s):
     n.connector("POST custody/findings/remove", **finding)
     n.connector("POST custody/lease", network=n.name, holder=s.name(128), process=INT64, seconds=3600, starting=True,
                 reconciling=True, caughtUp=True)
+    payment = n.connector(
+        "POST custody/unassigned", **n.deposit(address=s.name(128)), confirmations=UINT32, outgoing=True,
+        accountId=INT64)
+    staff("POST unassigned/assign", id=payment["id"], charge=True, note=s.note())
 
 
 def withdrawals(s):
@@ -121,6 +127,7 @@ def withdrawals(s):
             staff(f"POST withdrawals/{action}", id=name, note=s.text(128, WORD))
     n.connector("POST custody/addresses", network=n.name, addresses=[s.name(128)])
     read(s, 1)
+    rest("GET /sapi/v1/fiat/orders", transactionType=1)
     owner("DELETE payees/{id}", payee)
 
 
@@ -138,6 +145,39 @@ def bank(s):
         "POST payees", **n.key, address="DE89370400440532013000", label=s.text(60), holder="A" + s.text(139))
     n.owner("POST withdrawals", payee=payee["number"], amount=n.amount)
     staff("GET withdrawals/queue")
+
+
+def statements(s):
+    staff, admin, n = Staff(s), Admin(s), Network(s, addressFormat="iban", sharedAddress=IBAN)
+    reference, small, large = n.owner("GET deposits/address", **n.key)["tag"], 10**8, 10**9
+    funds, lines = {"account": n.owner.account, "asset": n.asset.name}, []
+
+    def add(*units_and_texts):
+        lines.extend(units_and_texts)
+        rows = "Date,Amount,Memo\n" + "".join(f'{date.today()},{n.asset(units)},"{text}"\n' for units, text in lines)
+        closing = n.asset(sum(units for units, _ in lines))
+        admin("POST bank/statements", **n.key, closing=closing, layout="decimal=point", file=rows)
+        return [one["id"] for one in admin("GET unassigned", limit=500)["items"] if one["network"] == n.name]
+
+    item, *_ = add((large, reference), (small, s.text(140).replace('"', '""'))) or [s.name(32)]
+    staff("POST unassigned/return", id=item, address=IBAN, holder="A" + s.text(69), note=s.note())
+    admin("POST withdrawals/request", **funds, network=n.name, address=IBAN, amount=n.asset(small), id=s.name(64))
+    for stage, action in (("review", "approve"), ("export", "export")):
+        selection = admin("GET bank/payouts", **n.key, stage=stage)["selection"]
+        batch = admin(f"POST bank/payouts/{action}", **n.key, selection=selection)
+    for route in ("GET bank/batches/{n}", "GET bank/batches/{n}/file"):
+        admin(route, batch["number"])
+    booking = admin("POST deposits/bank", **n.key, amount=n.amount, txId=s.name(128), reference=reference)["id"]
+    admin("GET bank/transit", **n.key)
+    staff("POST bank/transit/undo", id=f"deposit-{booking}", asset=n.asset.name, note=s.note())
+    other = Asset(s)
+    admin("POST deposits", account=n.owner.account, asset=other.name, amount=other(UNITS_MAX), id=s.name(64))
+    for action, more in {"settle": {"paid": other(UNITS_MAX), "paidAsset": other.name}, "write-off": {}}.items():
+        for item in add((-2 * large, action)):
+            staff("POST unassigned/assign", id=item, account=n.owner.account, note=s.note())
+        staff(f"POST debts/{action}", **funds, note=s.note(), **more)
+    admin("POST reports/customers")
+    admin("POST reports/orders", symbol="BTCUSDT", **{"from": 0}, to=LAST_TIME)
 
 
 def sub_accounts(s):

@@ -6,7 +6,7 @@ from castle import Refused
 
 from ..clients import Admin
 from ..sequence import Unavailable
-from ..values import ANY, INT64
+from ..values import ANY, INT64, SYMBOL
 
 
 def eventually(s, route, *arguments, **fields):
@@ -81,11 +81,21 @@ def membership(s):
 def restore(s):
     """Confirms the steps after a forced recovery, which releases the funds of all other scenarios."""
     admin = Admin(s)
+    account = admin("POST accounts", name=s.name(20, SYMBOL))["accountId"]
+    for terms in admin("GET networks")["networks"]:
+        name = {"network": terms["network"]}
+        # Another process may have the lease.
+        with s.optional():
+            admin("POST custody/lease", **name, holder="host", process=1, seconds=60, reconciling=True)
+            admin("POST withdrawals/repeat", id=s.name(64), accountId=account, **name, asset=terms["asset"], amount="1",
+                  fee="0", address=s.name(128))
+    # Their holds end only with a later statement.
+    banks = {one["network"] for one in admin("GET bank/accounts")["accounts"] if one["lastDay"]}
     for step in admin("GET restore")["steps"]:
         network = {"network": step["network"]} if step["network"] else {}
         if network:
             admin("POST restore/confirm", step="deposits", **network)
         if step["step"] == "open":
             admin("POST restore/open", note=s.note())
-        else:
+        elif step["network"] not in banks:
             admin("POST restore/confirm", step=step["step"], **network, note=s.note())

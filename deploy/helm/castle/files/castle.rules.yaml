@@ -98,6 +98,22 @@ groups:
         annotations:
           summary: "Reversed deposits awaiting review: {{ $value }}."
 
+      - alert: CastleBankDiffers
+        expr: |
+          min by (job, asset, network) (castle_bank_reconciled) == 0
+            or min by (job, asset, network) (castle_bank_statement_age_seconds) > 5 * 86400
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No recent statement confirms the books of {{ $labels.asset }} on {{ $labels.network }}."
+
+      - alert: CastleMoneyUnassigned
+        expr: max by (job) (castle_unassigned_items) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Transfers without an owner: {{ $value }}."
+
       - alert: CastleWithdrawalsWait
         expr: |
           max by (job, state) (castle_withdrawals_oldest_seconds{state="requested"}) > 3600
