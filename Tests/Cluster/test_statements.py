@@ -177,6 +177,9 @@ def test_a_booking_by_hand_waits_for_its_line(venue):
     assert "LESS THAN OWED" in exctl(cluster, "report", "totals")[1]
     assert "DIFFERS" in exctl(cluster, "bank", "status")[1]
     until(30, "no warning", lambda: "differ from the bank's" in "".join(exctl(cluster, "health")[1:]))
+    labels = '{asset="EUR",network="SEPA"}'
+    until(30, "no metric", lambda: cluster.metrics(0).get(f"castle_bank_reconciled{labels}") == 0)
+    assert f"castle_bank_statement_age_seconds{labels}" in cluster.metrics(0)
     (booking,) = ok(cluster, "bank", "transit")["bookings"]
     ok(cluster, "bank", "undo", booking["id"])
     assert venue.balance(bob) == 1000 and venue.state()["reconciled"]

@@ -26,10 +26,12 @@ RULES = yaml.safe_load((FOLDER / "castle.rules.yaml").read_text())
 ALERTS = {rule["alert"]: rule for group in RULES["groups"] for rule in group["rules"]}
 PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())["panels"] if "targets" in panel]
 
-# Present once an asset is owed, has a wallet report or has a network (Tests/Cluster/test_custody.py and test_bank.py).
+# Present once an asset is owed, or has a wallet report, a network or a statement (test_custody.py, test_bank.py and
+# test_statements.py in Tests/Cluster).
 ONCE_TOLD = {
     "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused",
-    "castle_network_is_bank", "castle_asset_capacity_used_ratio"}
+    "castle_network_is_bank", "castle_asset_capacity_used_ratio", "castle_bank_reconciled",
+    "castle_bank_statement_age_seconds"}
 
 
 def promtool(*arguments: str, text: str = "") -> subprocess.CompletedProcess[str]:
