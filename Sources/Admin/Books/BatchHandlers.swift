@@ -49,13 +49,13 @@ struct BatchHandlers: AdminHandlers {
         !model.catalog.holdsWithdrawals(on: network.name)
       else { return .respond(AdminResponse.rejected(.restoreUnconfirmed)) }
       let file = PayoutFile(model.catalog.statementAccount(network), holder: network.holder)
-      return .gather({ (model, position: UInt32?) in
+      return .gather { (model, position: UInt32?) in
         let page = try model.payouts(of: batch, from: position, limit: 500)
         let open = page.items.filter { $0.state == .sent }
         return ListPage(
           items: open.map { PayoutFile.Payout($0, holder: context.holder(of: $0, model) ?? "") },
           next: page.next)
-      }) { payouts, _ in
+      } then: { payouts, _ in
         guard !payouts.isEmpty else {
           return .fail(
             AdminFailure(

@@ -76,7 +76,7 @@ struct PayoutHandlers: AdminHandlers {
     then: @escaping @Sendable (Selection, _ others: Int) -> Action
   ) -> Action {
     let file = PayoutFile(context.catalog.statementAccount(network), holder: "")
-    return .gather({ (model, cursor: String?) -> ListPage<Withdrawal?, String> in
+    return .gather { (model, cursor: String?) -> ListPage<Withdrawal?, String> in
       let page = try model.payouts(of: network.bankName, in: [stage.state], after: cursor)
       let waiting = page.items.filter {
         $0.requestedAt <= until && (stage != .late || $0.isLate(at: context.time))
@@ -90,7 +90,7 @@ struct PayoutHandlers: AdminHandlers {
                 && !model.hasOpenReversal(withdrawal.account))
       }
       return ListPage(items: waiting.map { isPlain($0) ? $0 : nil }, next: page.next)
-    }) { found, _ in
+    } then: { found, _ in
       .bankWork { then(Selection(withdrawals: found.compactMap { $0 }), found.count { $0 == nil }) }
     }
   }
@@ -104,12 +104,12 @@ struct PayoutHandlers: AdminHandlers {
       return context.run(
         parts[...], of: bank, with: .books(.approvePayouts(bank, subject: subject))
       ) { _ in
-        .gather({ (model, start: Int?) in
+        .gather { (model, start: Int?) in
           let part = ids.dropFirst(start ?? 0).prefix(1_000)
           return ListPage(
             items: try part.compactMap(model.withdrawal),
             next: part.endIndex < ids.count ? part.endIndex : nil)
-        }) { found, model in
+        } then: { found, model in
           let waiting = found.count {
             $0.state == .requested && $0.approvers.contains(context.connector)
           }

@@ -42,9 +42,9 @@ struct StatementBooks: Sendable {
   }
 
   private func readTransit(then: @escaping Next) -> Action {
-    .gather({ (model, place: TransitPlace?) in
+    .gather { (model, place: TransitPlace?) in
       model.transitBookings(bank.asset, after: place, limit: Self.rowsPerStep)
-    }) {
+    } then: {
       found, model in
       var books = self
       books.known.transit = found.filter { ["", bank.network].contains($0.bank.network) }
@@ -60,7 +60,9 @@ struct StatementBooks: Sendable {
   private func readPayouts(then: @escaping Next) -> Action {
     guard lines.contains(where: { $0.line.amount < 0 }) else { return .bankWork { try then(self) } }
     let states = WithdrawalState.allCases.filter(\.isOpen)
-    return .gather({ try $0.payouts(of: bank, in: states, after: $1) }) { found, _ in
+    return .gather {
+      try $0.payouts(of: bank, in: states, after: $1)
+    } then: { found, _ in
       var books = self
       books.known.withdrawals = found
       let totals = lines.lazy.filter { $0.line.amount < 0 }.compactMap(\.references.batch)
@@ -70,12 +72,12 @@ struct StatementBooks: Sendable {
 
   private func readBatches(_ numbers: ArraySlice<UInt64>, then: @escaping Next) -> Action {
     guard let number = numbers.first else { return .bankWork { try then(self) } }
-    return .gather({ (model, position: UInt32?) in
+    return .gather { (model, position: UInt32?) in
       try model.payoutBatch(number).map {
         try model.payouts(of: $0, from: position, limit: Self.rowsPerStep)
       }
         ?? ListPage(items: [])
-    }) { found, _ in
+    } then: { found, _ in
       var books = self
       books.known.batches[number] = found.map(\.id)
       books.known.withdrawals += found.filter { $0.state == .failed }
@@ -85,13 +87,13 @@ struct StatementBooks: Sendable {
 
   private func readItems(then: @escaping Next) -> Action {
     let amounts = Set(lines.map { -$0.line.amount })
-    return .gather({ (model, place: QueuePlace?) in
+    return .gather { (model, place: QueuePlace?) in
       let page = model.unassignedItems(after: place, limit: Self.rowsPerStep)
       let own = page.items.filter {
         $0.reason != .reported && $0.bank == bank && amounts.contains($0.transfer.amount)
       }
       return ListPage(items: own, next: page.next)
-    }) { found, _ in
+    } then: { found, _ in
       .bankWork {
         var books = self
         books.known.items = found.map { ($0, ItemDetails(bytes: secrets.open($0.details)).iban) }
@@ -105,14 +107,14 @@ struct StatementBooks: Sendable {
   private func readNamedRecords(then: @escaping Next) -> Action {
     let open = Set(known.withdrawals.map(\.payoutID))
     let inTransit = Set(known.transit.map(\.id))
-    return .gather({ (model, start: Int?) -> ListPage<Found, Int> in
+    return .gather { (model, start: Int?) -> ListPage<Found, Int> in
       var (found, at, cost) = ([Found](), start ?? 0, 0)
       while at < lines.count, cost < Self.rowsPerStep {
         cost += try read(lines[at], open: open, inTransit: inTransit, into: &found, model)
         at += 1
       }
       return ListPage(items: found, next: at < lines.count ? at : nil)
-    }) { found, _ in
+    } then: { found, _ in
       .bankWork {
         var (books, deposits) = (self, [String: Deposit]())
         for record in found {
@@ -168,7 +170,7 @@ struct StatementBooks: Sendable {
   /// Adds the movements that were booked before any statement, as if they were in transit.
   private func readMovements(then: @escaping Next) -> Action {
     guard let start = adoptsFrom else { return .bankWork { try then(self) } }
-    return .gather({ (model, reader: PostingReader?) -> ListPage<TransitBooking, PostingReader> in
+    return .gather { (model, reader: PostingReader?) -> ListPage<TransitBooking, PostingReader> in
       var (reader, found) = (reader ?? PostingReader(movementsSince: start), [TransitBooking]())
       let end = reader.rowsRead + 500
       for _ in 0..<100 where reader.rowsRead < end {
@@ -180,8 +182,10 @@ struct StatementBooks: Sendable {
         }
       }
       return ListPage(items: found, next: reader)
-    }) { moved, _ in
-      .gather({ $0.pendingDeposits(onlyHeld: false, before: $1, limit: Self.rowsPerStep) }) {
+    } then: { moved, _ in
+      .gather {
+        $0.pendingDeposits(onlyHeld: false, before: $1, limit: Self.rowsPerStep)
+      } then: {
         pending, _ in
         var books = self
         books.known.transit +=

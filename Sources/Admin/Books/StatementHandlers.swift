@@ -180,12 +180,14 @@ struct StatementHandlers: AdminHandlers {
       guard case .reply(.done, _, _) = outcome else {
         return .respond(context.response(outcome, { _, _ in }, { _, _ in }))
       }
-      return .gather({ (model, start: Int?) in
+      return .gather { (model, start: Int?) in
         let part = summary.shown.dropFirst(start ?? 0).prefix(200)
         return ListPage(
           items: try part.map { try summary.json($0, model, vault) },
           next: part.endIndex < summary.shown.count ? part.endIndex : nil)
-      }) { .respond(try summary.response($1, isImported: false, proposal, transfers: $0)) }
+      } then: {
+        .respond(try summary.response($1, isImported: false, proposal, transfers: $0))
+      }
     }
   }
 }

@@ -78,17 +78,17 @@ struct StatementImport: Sendable {
     let days = Set(statement.lines.map(\.day)).filter {
       $0 >= account.firstDay && $0 < account.lastDay
     }.sorted()
-    return .gather({ (model, start: Int?) in
+    return .gather { (model, start: Int?) in
       let part = days.dropFirst(start ?? 0).prefix(500)
       return ListPage(
         items: try part.map { ($0, try model.balance(of: account, atEndOf: $0)) },
         next: part.endIndex < days.count ? part.endIndex : nil)
-    }) { balances, _ in
-      .gather({ (model, start: Int?) in
+    } then: { balances, _ in
+      .gather { (model, start: Int?) in
         let found = try model.statementLines(
           bank, day: account.lastDay, from: start ?? 0, limit: 2_000)
         return ListPage(items: found, next: found.count < 2_000 ? nil : (start ?? 0) + found.count)
-      }) { lines, _ in
+      } then: { lines, _ in
         var known = ImportedDays(account)
         (known.lines, known.balances) = (lines, Dictionary(uniqueKeysWithValues: balances))
         return match(from: first, known, context, then: then)

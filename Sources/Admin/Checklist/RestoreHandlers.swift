@@ -80,12 +80,12 @@ struct RestoreHandlers: AdminHandlers {
     else {
       return write
     }
-    return .gather({ (model, place: QueuePlace?) in
+    return .gather { (model, place: QueuePlace?) in
       let page = model.unassignedItems(after: place, limit: 1_000)
       return ListPage(
         items: page.items.filter { $0.transfer.network == network && $0.transfer.amount < 0 },
         next: page.next)
-    }) { payments, model in
+    } then: { payments, model in
       try Self.obstacle(on: network, payments: payments.count, model).map {
         .fail(AdminFailure(409, $0, code: "restored"))
       } ?? write

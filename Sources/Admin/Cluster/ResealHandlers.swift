@@ -93,7 +93,7 @@ struct ResealHandlers: AdminHandlers {
   }
 
   private func reencryptItems(then done: Action) -> Action {
-    .gather({ (model, place: QueuePlace?) in
+    .gather { (model, place: QueuePlace?) in
       let page = model.unassignedItems(after: place, limit: 200)
       let renewed = page.items.compactMap { item -> UnassignedItem? in
         var new = item
@@ -101,7 +101,9 @@ struct ResealHandlers: AdminHandlers {
         return new == item ? nil : new
       }
       return ListPage(items: renewed, next: page.next)
-    }) { items, _ in store(items[...], then: done) }
+    } then: { items, _ in
+      store(items[...], then: done)
+    }
   }
 
   private func store(_ items: ArraySlice<UnassignedItem>, then done: Action) -> Action {

@@ -26,12 +26,12 @@ struct UntaggedDepositHandlers: AdminHandlers {
   private static func respond(_ page: OffsetPage, queued: [UnassignedItem], isTruncated: Bool)
     -> Action
   {
-    .gather({ (model, place: QueuePlace?) in
+    .gather { (model, place: QueuePlace?) in
       let found = model.unassignedItems(after: place, limit: 1_000)
       return ListPage(
         items: found.items.filter { $0.reason == .reported && $0.transfer.amount > 0 },
         next: found.next)
-    }) { listed, model in
+    } then: { listed, model in
       let rest = { (w: inout JSONWriter) in
         page.write(total: queued.count + listed.count, isComplete: !isTruncated, to: &w)
         w.field("truncated", isTruncated)
