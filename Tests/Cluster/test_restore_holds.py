@@ -5,6 +5,7 @@ Not here: all parts of a venue together (test_venue_model), ids (test_restore_id
 
 import re
 import shlex
+import time
 from decimal import Decimal
 
 import pytest
@@ -82,6 +83,8 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
 
     for amount, name in ((700, "in-2"), (5_000, "in-3")):
         bank.add(amount, tag, id=name)
+    # The statement must end after the second in which the cluster has resumed.
+    time.sleep(3)
     (statement := venue.folder / "statement.xml").write_bytes(bank.camt())
     assert ok(venue, "bank", "import", statement, "--yes")["reconciled"]
     ok(venue, "restore", "confirm", "Network", "sepa")

@@ -5,6 +5,7 @@ Not here: the connectors' findings (chain_operator, test_ethereum_model).
 
 import re
 import shlex
+import time
 
 from test_exctl import ok
 
@@ -25,6 +26,8 @@ def finish_restore(model, between):
         if step["step"] == "access":
             repeat_access(model)
         elif "Import a statement" in step["remedy"]:
+            # The statement must end after the second in which the cluster has resumed.
+            time.sleep(3)
             model.bank.import_statement()
         ok(venue, *shlex.split(re.findall(r"`exctl (.*?)`", step["remedy"])[-1]))
     raise AssertionError(f"the printed remedies do not end: {steps}")
