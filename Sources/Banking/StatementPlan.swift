@@ -79,7 +79,7 @@ package struct PlannedLine: Sendable {
   }
 }
 
-/// What an unassigned item keeps of its line, until it is settled.
+/// The other party and the text of an unassigned statement line. They are stored until the item is settled.
 package struct ItemDetails: Hashable, Sendable {
   package var name = ""
   package var iban = ""

@@ -65,7 +65,7 @@ struct ProposalHandlers: AdminHandlers {
       let proposal = try model.proposals().first { $0.number == number }
       if case .importStatement = proposal?.command.books {
         let problem =
-          "a statement is approved with your own download of it: on the Bank page, or with 'exctl bank import FILE "
+          "a statement is approved with your own download of it: on the Reviews page, or with 'exctl bank import FILE "
           + "--approve \(number)'"
         return .fail(AdminFailure(409, problem, code: "statement"))
       }

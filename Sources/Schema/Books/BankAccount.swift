@@ -177,7 +177,8 @@ extension Withdrawal {
     DepositTag.of(account) + "W" + Hex.encode(SHA256.of(id.utf8).prefix(6)).uppercased()
   }
 
-  /// Whether the withdrawal was exported in a batch.
+  /// Whether the withdrawal was exported in a batch, which sets `transaction` to `payoutID`. Every payout id starts
+  /// with `C`, so that test avoids computing the hash for most other withdrawals.
   package var isExported: Bool {
     connector == .nobody && transaction.first == "C" && transaction == payoutID
   }

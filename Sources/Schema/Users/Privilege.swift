@@ -104,7 +104,7 @@ package enum Privilege: CaseIterable, Sendable {
     case .clearReversal, .releaseDeposit: Self.twoPerson([.risk, .treasury])
     case .retireAddresses: Permit(roles: [.treasury, .custody], operatorsProve: true)
     case .manageWallets, .exportPayouts: Permit(roles: .treasury, operatorsProve: true)
-    // Whoever may approve a statement stages its steps again.
+    // The approver of a statement uploads their own copy, so every role that can approve needs this.
     case .prepareBankWork: Permit(roles: .deciding)
     case .reportUnassigned: Permit(roles: .custody, edge: true)
     case .holdDeposit: Permit(roles: desk.union(.treasury))
