@@ -32,6 +32,13 @@ struct CSVStatement {
     "reverted", "canceled", "rejected", "processing", "offen", "ausstehend", "abgelehnt",
     "en attente", "pendiente", "in behandeling",
   ]
+  private static let booked = [
+    "", "book", "booked", "posted", "completed", "complete", "done", "settled", "cleared",
+    "executed", "gebucht",
+    "umsatz gebucht", "ausgeführt", "abgeschlossen", "geboekt", "voltooid", "comptabilisé",
+    "exécuté", "terminé",
+    "contabilizado", "completado",
+  ]
 
   private let account: StatementAccount
   private let layout: CSVLayout
@@ -211,6 +218,14 @@ struct CSVStatement {
       throw StatementError(
         line: record.line,
         "the transfer is on \(own), not on \(account.iban); choose that account's file")
+    }
+    // A balance after the line shows that it is booked, whatever the bank calls that.
+    let status = record[.status].text
+    guard Self.booked.contains(status.lowercased()) || !record[.balance].text.isEmpty else {
+      throw StatementError(
+        line: record.line,
+        "the status '\(status.prefix(30))' is unknown; remove the lines that are not booked, and then the column"
+      )
     }
     let (credit, debit) = (
       try amounts.read(record[.credit]) ?? 0, try amounts.read(record[.debit]) ?? 0

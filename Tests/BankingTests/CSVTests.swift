@@ -64,6 +64,14 @@ import Testing
     #expect(try read(file, layout: "date=1;amount=2", closing: 1_000).opening == 350)
   }
 
+  @Test func anUnknownStatusIsNotTakenForBooked() throws {
+    let file = "Date,Amount,Status\n2030-02-01,1,Booked\n2030-02-02,5,On hold\n"
+    #expect(
+      problem { try read(file, closing: 600) }.contains("line 3: the status 'On hold' is unknown"))
+    #expect(
+      try read("Date,Amount,Balance,Status\n2030-02-01,1,1,Bogført\n").lines.map(\.amount) == [100])
+  }
+
   @Test func aDebitOrALastTransferIsNotMisread() throws {
     let file = "Datum;Umsatz; \n2030-02-01;7,50;H\n2030-02-02;1,00;S\n"
     #expect(
