@@ -149,6 +149,12 @@ def stored(folder):
                 yield path, path.read_bytes()
 
 
+def extract(archive, folder, *members):
+    """Unpacks a tar file as the current user. The `tarfile` of Debian 12's Python cannot leave the owners out."""
+    pathlib.Path(folder).mkdir(exist_ok=True)
+    subprocess.run(["tar", "--extract", "--no-same-owner", "--file", archive, "-C", folder, *members], check=True)
+
+
 def flip(path, at, bits=0x10):
     """Damages one byte of a file, in place."""
     with open(path, "r+b") as file:

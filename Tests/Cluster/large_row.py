@@ -10,7 +10,7 @@ import signal
 import tarfile
 import time
 
-from castle import Cluster
+from castle import Cluster, extract
 from people import Clock
 
 ARCHIVE = pathlib.Path(__file__).with_suffix(".tar.xz")
@@ -21,8 +21,7 @@ FILE = "node3/state/segment-0000000000000005.seg"
 def unpack():
     """Returns the cluster, not yet started, and a request for events of the large row with its recorded response."""
     cluster = Cluster()
-    with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(cluster.folder, filter="data")
+    extract(ARCHIVE, cluster.folder)
     recorded = json.loads((cluster.folder / "recorded.json").read_text())
     # At today's time, the events would have expired.
     clock = Clock(cluster)

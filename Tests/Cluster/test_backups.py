@@ -7,12 +7,11 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import tarfile
 import time
 
 import pytest
 
-from castle import BUILD, Cluster, until
+from castle import BUILD, Cluster, extract, until
 from object_store import ObjectStore
 from test_exctl import DONE, FAILED, USAGE, exctl, ok
 from test_history_repair import UNLIMITED, fill
@@ -74,8 +73,7 @@ def test_every_form_of_a_backup_holds_the_same_and_is_checked_where_it_is(venue,
 
     for file in (*files(tmp_path / "folder"), tmp_path / "one.tar"):
         assert file.stat().st_mode & 0o777 == 0o600
-    with tarfile.open(tmp_path / "one.tar") as archive:
-        archive.extractall(tmp_path / "taken", filter="data")
+    extract(tmp_path / "one.tar", tmp_path / "taken")
     assert checked(tmp_path / "taken")[1] == []
 
 

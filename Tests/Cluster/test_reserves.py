@@ -6,12 +6,11 @@ import csv
 import json
 import subprocess
 import sys
-import tarfile
 from decimal import Decimal
 
 import pytest
 from browser import customer as log_in
-from castle import ROOT, Cluster, Customer, Refused, exchange, flip
+from castle import ROOT, Cluster, Customer, Refused, exchange, extract, flip
 from money import COLD, open_money
 from test_exctl import FAILED, exctl, ok
 from test_recover import offline
@@ -197,8 +196,7 @@ def test_a_statement_has_the_funds_that_a_prevented_trade_moved(mode, moved):
 
 
 def test_a_releases_history_explains_its_balances_but_its_proof_is_not_served_elsewhere(cluster, tmp_path):
-    with tarfile.open(ROOT / "Tests" / "Releases" / "fe94dda" / "data.tar.xz") as archive:
-        archive.extractall(tmp_path, filter="data")
+    extract(ROOT / "Tests" / "Releases" / "fe94dda" / "data.tar.xz", tmp_path)
     place = max(tmp_path.rglob("snapshots/*/manifest")).parent
 
     def run(*arguments):

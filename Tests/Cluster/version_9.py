@@ -6,16 +6,14 @@ the genesis hash as their exchange id.
 """
 
 import pathlib
-import tarfile
 import tempfile
 
-from castle import Cluster
+from castle import Cluster, extract
 
 
 def unpack(name: str, target: pathlib.Path) -> pathlib.Path:
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
-        with tarfile.open(pathlib.Path(__file__).with_name("version_9.tar.xz")) as archive:
-            archive.extractall(scratch, [one for one in archive if one.name.split("/")[0] == name], filter="data")
+        extract(pathlib.Path(__file__).with_name("version_9.tar.xz"), scratch, name)
         return pathlib.Path(scratch, name).rename(target)
 
 

@@ -11,14 +11,13 @@ import json
 import pathlib
 import shutil
 import subprocess
-import tarfile
 import tempfile
 from decimal import Decimal
 
 import pytest
 
 from browser import Browser
-from castle import ROOT, exchange, stored
+from castle import ROOT, exchange, extract, stored
 from object_store import ObjectStore
 from passkey import FLAG, Passkey
 from people import App
@@ -128,8 +127,8 @@ def copy_data(source, target):
 def original(source):
     """Unpacks an archive once per process. Most of a log file is zeros, so a sparse copy is much faster."""
     kept = tempfile.TemporaryDirectory(prefix="castle-", dir=ROOT / ".build")
-    with tempfile.TemporaryDirectory(dir=kept.name) as full, tarfile.open(source / "data.tar.xz") as archive:
-        archive.extractall(full, filter="data")
+    with tempfile.TemporaryDirectory(dir=kept.name) as full:
+        extract(source / "data.tar.xz", full)
         copy_data(full, kept.name)
     return kept
 
