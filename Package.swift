@@ -155,7 +155,7 @@ let package = Package(
       "exctl", "ctl",
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-        "Support", "Disk", "Reserves", "CLinux", arguments,
+        "Support", "Disk", "Reserves", "Banking", "CLinux", arguments,
       ], tool),
     executable(
       "exbench", "Bench",

@@ -35,11 +35,8 @@ struct TransitMatcher {
     var keys: [Key] = [.account(booking.account, amount: amount), .amount(amount)]
     if !id.isEmpty { keys += [.id(id, amount: amount), .anyAmount(id: id, isCredit: amount > 0)] }
     if !booking.address.isEmpty { keys.append(.iban(booking.address, amount: amount)) }
-    if booking.id.hasPrefix("withdrawal-") {
-      keys.append(
-        .payout(
-          Withdrawal.payoutID(of: String(booking.id.dropFirst(11)), booking.account), amount: amount
-        ))
+    if let withdrawal = TransitBooking.Origin.withdrawal.record(in: booking.id) {
+      keys.append(.payout(Withdrawal.payoutID(of: withdrawal, booking.account), amount: amount))
     }
     return keys
   }
@@ -68,7 +65,8 @@ struct TransitMatcher {
         guard let number = key(lines[at]).flatMap({ first($0) }),
           case let booking = bookings[number],
           [.operator, booking.account].contains(lines[at].references.named),
-          !lines[at].line.isReversal || !booking.id.hasPrefix("withdrawal-")
+          !lines[at].line.isReversal
+            || TransitBooking.Origin.withdrawal.record(in: booking.id) == nil
         else { continue }
         matches[number] = at
         lines[at].bookings = [(booking.amount, .booking(booking.id))]

@@ -49,7 +49,7 @@ import Testing
     ],
     "ctl": [
       "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-      "Support", "Disk", "Reserves", "CLinux",
+      "Support", "Disk", "Reserves", "Banking", "CLinux",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser",
     ],
     "Custody": [

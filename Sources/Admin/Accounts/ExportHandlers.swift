@@ -38,10 +38,7 @@ struct ExportHandlers: AdminHandlers {
 
   private func row(_ account: AccountInfo, _ model: ReadModel) throws -> Row {
     let owner = model.catalog.directory.user(owning: account.id)
-    let cipher = try owner.flatMap { owner in
-      try context.vault.flatMap { PersonalDataCipher(try model.secrets(of: owner.id), $0) }
-    }
-    let profile = try owner.flatMap { try model.profile(of: $0.id) }.flatMap { cipher?.profile($0) }
+    let profile = try owner.flatMap { try context.vault?.profile(of: $0.id, model) }
     return [
       "account": String(account.id.value), "accountName": account.name,
       "email": profile?.login ?? "",

@@ -78,7 +78,7 @@ struct BankAccountHandlers: AdminHandlers {
       guard found.count == 1 else {
         return .fail(AdminFailure(400, "several assets have the booking \(id); name one"))
       }
-      if id.hasPrefix("deposit-"), let deposit = try model.deposit(String(id.dropFirst(8))),
+      if let deposit = try TransitBooking.Origin.deposit.record(in: id).flatMap(model.deposit),
         deposit.state == .pending
       {
         return .fail(

@@ -140,7 +140,7 @@ struct StatementBooks: Sendable {
       var byHand = planned.transfer(bank)
       byHand.output = 0
       if let old = try model.deposit(byHand.id), old.amount == line.amount, old.asset == bank.asset,
-        !inTransit.contains("deposit-\(old.id)"),
+        !inTransit.contains(TransitBooking.Origin.deposit.id(old.id)),
         abs(old.seenAt / User.day - Int64(line.day)) <= Self.nearDays
       {
         found.append(.bookedByHand(planned.record.output))
@@ -192,7 +192,8 @@ struct StatementBooks: Sendable {
           moved
           + pending.filter { $0.bank == bank && $0.isConfirmed && $0.seenAt >= start }.map {
             var booking = TransitBooking(
-              id: "deposit-\($0.id)", bank: bank, account: $0.account, amount: $0.amount,
+              id: TransitBooking.Origin.deposit.id($0.id), bank: bank, account: $0.account,
+              amount: $0.amount,
               bookedAt: $0.seenAt)
             booking.transaction = $0.transaction
             return booking
@@ -209,16 +210,18 @@ struct StatementBooks: Sendable {
     else { return nil }
     let isManual = posting.network.isEmpty && posting.corrects.isEmpty
     let withdrawal = posting.kind == .withdrawal ? try model.withdrawal(posting.reference) : nil
-    let prefix =
-      !posting.corrects.isEmpty
-      ? "correction-"
-      : posting.kind == .deposit
-        ? "deposit-"
-        : posting.kind == .networkFee ? "" : withdrawal == nil ? "debit-" : "withdrawal-"
+    let origin: TransitBooking.Origin? =
+      switch posting.kind {
+      case _ where !posting.corrects.isEmpty: .correction
+      case .deposit: .deposit
+      case .networkFee: nil
+      default: withdrawal == nil ? .debit : .withdrawal
+      }
     // A held deposit is credited long after it has arrived.
     let arrival = posting.kind == .deposit ? try model.deposit(posting.reference)?.seenAt : nil
     var booking = TransitBooking(
-      id: prefix + posting.reference, bank: BankName(bank.asset, posting.network),
+      id: origin?.id(posting.reference) ?? posting.reference,
+      bank: BankName(bank.asset, posting.network),
       account: posting.account,
       amount: posting.amount, bookedAt: arrival ?? posting.time)
     booking.transaction = isManual && withdrawal == nil ? posting.reference : posting.transaction

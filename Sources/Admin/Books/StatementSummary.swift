@@ -39,10 +39,7 @@ struct StatementSummary: Sendable {
     let owner = planned.account.flatMap {
       catalog.directory.user(owning: catalog.mainAccount(of: $0))
     }
-    let cipher = try owner.flatMap { owner in
-      try vault.flatMap { PersonalDataCipher(try model.secrets(of: owner.id), $0) }
-    }
-    let profile = try owner.flatMap { try model.profile(of: $0.id) }.flatMap { cipher?.profile($0) }
+    let profile = try owner.flatMap { try vault?.profile(of: $0.id, model) }
     let payee = try owner.flatMap { try model.payees($0.account).first { $0.address == line.iban } }
     var json = JSONWriter()
     json.object { w in

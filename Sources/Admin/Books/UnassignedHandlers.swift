@@ -117,7 +117,7 @@ struct UnassignedHandlers: AdminHandlers {
       return settlement
     case "recall":
       let text = try fields.word(name, 1...CommandCodec.Limit.address)
-      let id = text.hasPrefix("deposit-") ? String(text.dropFirst(8)) : text
+      let id = TransitBooking.Origin.deposit.record(in: text) ?? text
       let pending = try model.deposit(id).map {
         FundsRecord(account: $0.account, asset: $0.asset, amount: $0.amount)
       }

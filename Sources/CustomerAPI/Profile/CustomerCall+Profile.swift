@@ -11,10 +11,8 @@ import Wire
 extension CustomerCall {
   /// Returns the decrypted profile.
   func profile(of user: User, _ model: ReadModel) throws -> Profile {
-    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
-      let sealed = try model.profile(of: user.id)
-    else { throw UserError.outdated }
-    return seal.profile(sealed)
+    guard let profile = try vault.profile(of: user.id, model) else { throw UserError.outdated }
+    return profile
   }
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,

@@ -203,7 +203,7 @@ extension Exchange {
     guard transfer.amount.signum() != -booking.amount.signum() else { throw .destinationRefused }
     var difference = transfer
     difference.amount -= booking.amount
-    let depositID = id.hasPrefix("deposit-") ? String(id.dropFirst(8)) : ""
+    let depositID = TransitBooking.Origin.deposit.record(in: id) ?? ""
     let pending = funds.deposits[depositID]
     // Neither a returned deposit nor its return has touched the customer's balance.
     let isReturned = booking.account == .custody || funds.movements.contains(.returned, depositID)

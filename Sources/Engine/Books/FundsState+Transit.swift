@@ -38,7 +38,8 @@ extension FundsState {
     var record = deposit.record
     if !enters { record.amount = -record.amount }
     expect(
-      "deposit-\(deposit.id)", record, on: deposit.network, transaction: deposit.transaction,
+      TransitBooking.Origin.deposit.id(deposit.id), record, on: deposit.network,
+      transaction: deposit.transaction,
       deposit.updatedAt, &shared)
   }
 
@@ -54,7 +55,8 @@ extension FundsState {
     let isInTransit =
       books.booking(correction.asset, correction.original)?.account == record.account
     expect(
-      isInTransit ? correction.original : "correction-\(correction.id)", record, stamp, &shared)
+      isInTransit ? correction.original : TransitBooking.Origin.correction.id(correction.id),
+      record, stamp, &shared)
   }
 
   /// Lets a booking in transit follow its funds, so that its line and its reversal reach their new owner.
@@ -64,7 +66,8 @@ extension FundsState {
     else { return }
     var new = old
     (new.id, new.account, new.amount) = (
-      "correction-\(correction.id)", correction.to, min(correction.amount, old.amount)
+      TransitBooking.Origin.correction.id(correction.id), correction.to,
+      min(correction.amount, old.amount)
     )
     old.amount -= new.amount
     for booking in [old, new] { books.set(booking, &shared.writer) }

@@ -44,7 +44,8 @@ extension FundsState {
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
     movements.addManualDeposit(deposit.id, deposit.asset)
-    expect("deposit-\(deposit.id)", record, transaction: deposit.id, stamp, &shared)
+    expect(
+      TransitBooking.Origin.deposit.id(deposit.id), record, transaction: deposit.id, stamp, &shared)
     noteCredit(to: account, shared)
     emitMovement(deposit.account, deposit.asset, deposit.amount, deposit.id, stamp, &events)
     if deposit.account == .fees { collectArrears(deposit.asset, stamp, &shared, &events) }

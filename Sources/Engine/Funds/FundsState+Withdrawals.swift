@@ -153,7 +153,7 @@ extension FundsState {
     update(index, &withdrawal, stamp, &shared)
     if withdrawal.state == .confirmed, !isOnStatement {
       expect(
-        "withdrawal-\(withdrawal.id)",
+        TransitBooking.Origin.withdrawal.id(withdrawal.id),
         FundsRecord(
           account: withdrawal.account, asset: withdrawal.asset, amount: -withdrawal.amount),
         on: withdrawal.network, transaction: withdrawal.transaction, address: withdrawal.address,

@@ -4,6 +4,7 @@
 // Raft and audit logs.
 // Not here: row layouts (Schema), erasure (Engine).
 
+import Market
 import Schema
 import Support
 
@@ -49,6 +50,14 @@ extension PersonalDataCipher {
       return nil
     }
     return name
+  }
+}
+
+extension Vault {
+  /// Returns a user's profile, or `nil` if the user was erased.
+  package func profile(of user: UserID, _ model: ReadModel) throws -> Profile? {
+    let cipher = PersonalDataCipher(try model.secrets(of: user), self)
+    return try model.profile(of: user).flatMap { cipher?.profile($0) }
   }
 }
 

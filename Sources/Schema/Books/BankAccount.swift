@@ -102,7 +102,20 @@ extension StatementLine: Record {
 
 /// A movement that is in the books, but that no statement has shown yet.
 public struct TransitBooking: Hashable, Sendable {
-  /// `deposit-ID`, `withdrawal-ID`, `debit-ID`, `correction-ID`, or the id of a network fee.
+  /// The kind of record that a booking's id names.
+  package enum Origin: String {
+    case deposit, withdrawal, debit, correction
+
+    /// Returns the id of a record's booking.
+    package func id(_ record: String) -> String { "\(rawValue)-\(record)" }
+
+    /// Returns the record that a booking's id names, or `nil` if it is of another kind.
+    package func record(in id: String) -> String? {
+      id.hasPrefix("\(rawValue)-") ? String(id.dropFirst(rawValue.count + 1)) : nil
+    }
+  }
+
+  /// An `Origin.id`, or the id of a network fee.
   package var id: String
   /// The network is empty if any of the asset's banks can show it.
   package var bank: BankName

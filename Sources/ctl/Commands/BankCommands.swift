@@ -3,6 +3,7 @@
 // Not here: payouts (PayoutCommands).
 
 import ArgumentParser
+import Banking
 import Support
 
 struct BankCommand: ParsableCommand {
@@ -83,7 +84,7 @@ struct BankCommand: ParsableCommand {
     @OptionGroup var change: BankChangeOptions
 
     func run() throws {
-      let body = try smallFile(file, what: "statement", bytesMax: 64 << 20)
+      let body = try smallFile(file, what: "statement", bytesMax: BankStatement.bytesMax)
       let given = [
         ("from", from), ("until", until), ("closing", closing),
         ("proposal", approve.map(String.init)),
