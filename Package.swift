@@ -31,6 +31,9 @@ let unoptimised: [SwiftSetting] = [
   .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
+/// SwiftPM always indexes test code, to find the tests. It does not need the imported modules for that.
+let ownIndex: [SwiftSetting] = [.unsafeFlags(["-index-ignore-system-modules"])]
+
 /// For the programs that the demo and `make test` use only lightly. `scripts/build.sh --demo` sets the variable.
 let tool = Context.environment["CASTLE_UNOPTIMISED_TOOLS"] == nil ? [] : unoptimised
 
@@ -72,7 +75,7 @@ func executable(
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .testTarget(
     name: "\(name)Tests", dependencies: dependencies, exclude: fixtures[name] ?? [],
-    swiftSettings: strict + unoptimised)
+    swiftSettings: strict + unoptimised + ownIndex)
 }
 
 /// Test fixtures that are read by path and excluded from the build.

@@ -1,6 +1,11 @@
 """The settings that all Python suites share."""
 
+import gc
+
 import pytest
+
+# With the default of 700, the collector takes a seventh of the tests' time, because they parse large responses.
+gc.set_threshold(50_000)
 
 # Tests of storage, failover, upgrades and the documentation run with the default settings.
 DEFAULT_SIZE = {

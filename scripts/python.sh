@@ -4,8 +4,13 @@
 # shellcheck disable=SC2034 # used by the scripts that source this one
 pytest_options=(-v -x --tb=short --durations=15 -o console_output_style=count -p no:cacheprovider)
 
-# Creates or completes .venv with the packages of the tests, of their Ethereum chain and of the named files.
-need_python() { need_venv .venv Tests/requirements.txt demo/ethereum/requirements.txt "$@"; }
+# Many container images turn the bytecode cache off. Each process would then compile every module that it imports.
+unset PYTHONDONTWRITEBYTECODE
+export PYTHONPYCACHEPREFIX=$PWD/.build/bytecode
+
+# Creates or completes .venv with the packages of the tests, of their Ethereum chain and of the named files. It uses
+# the distribution's Python, which needs a quarter less time than one built with pyenv's defaults.
+need_python() { PATH=/usr/bin:$PATH need_venv .venv Tests/requirements.txt demo/ethereum/requirements.txt "$@"; }
 
 # Creates the environment of the linters and MkDocs. It is separate so that make check needs no test packages.
 need_linters() { need_venv .build/python/lint scripts/requirements.txt; }

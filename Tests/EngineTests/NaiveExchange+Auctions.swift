@@ -17,11 +17,16 @@ extension NaiveSymbol {
     let low = all.filter { $0.view.side == .sell }.map(\.view.price).min() ?? .max
     let high = all.filter { $0.view.side == .buy }.map(\.view.price).max() ?? 0
     let prices = stride(from: low, through: high, by: Int(tick))
+    // Unoptimised code copies each order that it passes, which would take a third of this module's time.
+    let terms = all.map { (isBuy: $0.view.side == .buy, price: $0.view.price, left: $0.left) }
     var found = prices.map { price in
-      let demand = all.filter { $0.view.side == .buy && $0.view.price >= price }.map(\.left).reduce(
-        0, +)
-      let supply = all.filter { $0.view.side == .sell && $0.view.price <= price }.map(\.left)
-        .reduce(0, +)
+      var (demand, supply, at): (Int128, Int128, Int) = (0, 0, 0)
+      while at < terms.count {
+        let order = terms[at]
+        if order.isBuy, order.price >= price { demand += order.left }
+        if !order.isBuy, order.price <= price { supply += order.left }
+        at += 1
+      }
       var one = AuctionIndication(time: stamp)
       (one.price, one.volume, one.surplus) = (price, Int64(min(demand, supply)), demand - supply)
       return one
