@@ -172,9 +172,8 @@ struct UnassignedHandlers: AdminHandlers {
 
   /// Removes a connector's item `{id, note?}` that is already in the books, or that was sent back by hand.
   func dismiss() throws(AdminRequestError) -> Action {
-    try settle(more: { $0.field("dismissed", true) }) { item, _, _ in
-      Settlement(item, to: .dismissed)
-    }
+    let more: @Sendable (inout JSONWriter) -> Void = { $0.field("dismissed", true) }
+    return try settle(more: more) { item, _, _ in Settlement(item, to: .dismissed) }
   }
 
   /// Submits a settlement, and returns `{id, left}`, where `left` is the amount that stays listed.
