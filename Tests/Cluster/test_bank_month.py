@@ -189,6 +189,8 @@ def test_the_books_equal_the_banks_after_a_month(seed):
     cluster = Cluster()
     clock = Clock(cluster)
     with cluster.environment(clock.variables), cluster:
+        # Castle accepts today as a statement's last day only once it has begun in every time zone.
+        clock.move((13 * 3_600 - int(clock.time())) % 86_400)
         month = Month(cluster, clock, seed)
         # The first statement must find the booking that precedes it.
         month.deposit(month.customers[0])
