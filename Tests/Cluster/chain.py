@@ -226,6 +226,11 @@ class Network:
         return {name: Decimal(found[name]) for name in (
             "held", "inFlight", "owed", "uncredited", "unassigned", "arrears", "debtsUncovered", "missing")}
 
+    def held_while_closed(self):
+        """Returns the items that were assigned while deposits were off, and now need a release."""
+        held = self.admin("GET", "deposits/queue?review=held")["deposits"]
+        return [one for one in held if (one["network"], one["reason"]) == (self.network, "notCreditable")]
+
     def items(self, txid=""):
         """Returns the confirmed unassigned items, or those of one transaction."""
         found = self.admin("GET", "unassigned?limit=500")["items"]

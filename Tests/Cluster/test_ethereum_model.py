@@ -49,6 +49,8 @@ class Operator:
 
     def attend(self):
         self.assign_items()
+        for deposit in self.custody.held_while_closed():
+            exctl(self.custody.cluster, "deposit", "release", deposit["id"])
         for name, text in self.custody.findings().items():
             if self.settle(name, text):
                 exctl(self.custody.cluster, "connector", "dismiss", self.custody.network, name)
@@ -270,7 +272,8 @@ def check_books(custody, operator, mine=None, thefts=()):
         operator.attend()
         (mine or custody.node.mine)()
         custody.wait_round()
-        return custody.is_quiet() and custody.connector.get("/health") == "ok\n"
+        is_waiting = custody.held_while_closed() or any(Decimal(one["amount"]) > 0 for one in custody.items())
+        return custody.is_quiet() and not is_waiting and custody.connector.get("/health") == "ok\n"
 
     custody.mine_until(is_settled)
     custody.settle()
