@@ -132,12 +132,16 @@ def exchange(port, method, target, body=b"", headers=None, timeout=15, tls=None)
     return response.status, dict(response.getheaders()), parsed
 
 
-def until(seconds, what, check, pause=0.02):
-    """Waits until `check` gives something, and returns that; `what` is wrong otherwise, or gives the words for it."""
-    end = time.time() + seconds
+def until(seconds, what, check, pause=None):
+    """Waits until `check` gives something, and returns that; `what` is wrong otherwise, or gives the words for it.
+
+    By default, the pause grows with the wait, because each poll costs the test and the nodes CPU time.
+    """
+    start = time.time()
     while not (found := check()):
-        assert time.time() < end, what() if callable(what) else what
-        time.sleep(pause)
+        waited = time.time() - start
+        assert waited < seconds, what() if callable(what) else what
+        time.sleep(min(0.02 + waited / 10, 0.15) if pause is None else pause)
     return found
 
 
@@ -462,16 +466,14 @@ class Cluster:
 
     def wait_ready(self, seconds=30):
         """Until every running node is ready."""
-        end = time.time() + seconds
-        while time.time() < end:
-            states = [self.status(i) for i in self.alive()]
-            if states and all(s and s["ready"] for s in states):
-                return
+        def is_ready():
             for node, process in enumerate(self.processes):
                 if process and process.poll() not in (None, -9, -15, 0):
                     raise AssertionError(f"node {node + 1} ended: {self.log(node)[-2000:]}")
-            time.sleep(0.02)
-        raise AssertionError(f"not ready: {states}\n{self.log(0)[-3000:]}")
+            alive = self.alive()
+            return alive and all((state := self.status(node)) and state["ready"] for node in alive)
+
+        until(seconds, lambda: f"not ready: {[self.status(i) for i in self.alive()]}\n{self.log(0)[-3000:]}", is_ready)
 
     def leader(self, among=None):
         """Who leads and serves, of these nodes or of all that run."""
