@@ -131,10 +131,10 @@ test_modules() {
   for name in $(selected packages sim); do run_suite "$name"; done
 }
 
-# The suites that start the programs. The cluster suite has enough workers to run alone.
+# The suites that start the programs and load them. The cluster suite has enough workers to run alone.
 test_programs() {
   local others
-  mapfile -t others < <(selected web deploy releases compat)
+  mapfile -t others < <(selected web deploy compat)
   ! has cluster || run_suite cluster
   side_by_side 2 "${others[@]}"
 }
@@ -163,6 +163,9 @@ fi
 at_low_priority test_modules &
 runners+=("$!")
 test_programs &
+runners+=("$!")
+# This suite waits for three quarters of its time, so it would leave the cores idle if it came last.
+{ ! has releases || run_suite releases; } &
 runners+=("$!")
 # A plain wait would report success for a runner that failed before it started its suites.
 for runner in "${runners[@]}"; do wait "$runner" || die "some suites could not be started; see above"; done
