@@ -25,7 +25,8 @@ def test_a_day_of_50_transfers_and_30_payouts_takes_six_second_factors_and_no_ty
     before = len(ann.codes + ben.codes)
 
     assert len(pay_out(ann, bank, "30 payouts, 735 EUR")) == 30
-    import_statement(ann, ben, bank.csv(german=True), "Deposit49,", "Confirmed payout30,", "<i>x</i>", HOLDER)
+    import_statement(
+        ann, ben, bank.csv(german=True), "Deposit49 lines,", "Confirmed payout30 lines,", "<i>x</i>", HOLDER)
     ann.go("Reviews")
     ann.press("Assign", ann.row("unassigned", "rent"))
     ann.dialog.get_by_label("Customer", exact=True).fill(customers[0].account)

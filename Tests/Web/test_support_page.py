@@ -85,6 +85,16 @@ def test_deposits_are_moved_recalled_and_told_apart(desk, bank, pair):
     page.get_by_role("link", name="Wallet").click()
     expect(line(page, "+500")).to_contain_text("Correction")
 
+    # The bank recalls a transfer that the customer has spent.
+    spent = bank.book(right, "TX-9", 60)
+    bank.post("transfers", asset="EUR", amount="570", id="spent", to=wrong.account, **{"from": right.account})
+    bank.correct(f"deposit-{spent['id']}", 60, recall=True)
+    expect(page.locator(".wallet-debt")).to_contain_text("You owe 40 EUR")
+    visit(ann, right.account)
+    expect(ann.page.get_by_text("Owes 40 EUR")).to_be_visible()
+    bank.book(right, "TX-10", 40)
+    expect(page.locator(".wallet-debt")).to_be_hidden()
+
 
 def test_a_trade_is_compensated_and_an_account_recovered(venue, bank, pair):
     (ann, ben), buyer = pair, venue.customer()

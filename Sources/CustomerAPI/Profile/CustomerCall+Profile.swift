@@ -16,7 +16,7 @@ extension CustomerCall {
   }
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
-  /// phishingWord, quote, language, state, level, heldUntil, factor, authenticator, passkeys, codesLeft,
+  /// phishingWord, quote, language, state, level, heldUntil, debts, factor, authenticator, passkeys, codesLeft,
   /// factorRequired, depositLevel, tradeLevel, verification, hasPassword, needsPasswordLink, openID, csrf, ends}`.
   func showMe(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [self] model, user in
@@ -42,6 +42,16 @@ extension CustomerCall {
           $0.field("tradeLevel", checks.tradeLevel)
           $0.field("verification", !checks.page.isEmpty)
           $0.field("heldUntil", user.heldUntil > time ? user.heldUntil : 0)
+          $0.key("debts")
+          $0.array { json in
+            for debt in model.debts(of: user.account) {
+              guard let asset = model.catalog.asset(debt.asset) else { continue }
+              json.object {
+                $0.field("asset", asset.name)
+                $0.field("amount", decimal: debt.amount, scale: Int(asset.scale))
+              }
+            }
+          }
           $0.field("factor", user.needsCode(at: time))
           $0.field("authenticator", user.needsCode(at: time) && hasApp)
           $0.field("passkeys", user.needsCode(at: time) ? passkeys : 0)

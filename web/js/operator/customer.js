@@ -29,8 +29,8 @@ const ROWS = 10;
 /** @param {any[] | undefined} items @param {(item: any) => [string, Node]} line */
 const linesOf = (items = [], line) => items.map(line);
 
-/** @param {Customer & { addresses: any[] }} one @param {any} person @param {any} profile */
-function status(one, person, profile) {
+/** @param {Customer & { addresses: any[] }} one @param {any} person @param {any} profile @param {any[]} debts */
+function status(one, person, profile, debts) {
   const factor = person?.factorEnds
     ? w.factorEnds(when(person.factorEnds))
     : person?.factor
@@ -38,6 +38,7 @@ function status(one, person, profile) {
       : w.off;
   return facts([
     [w.status, stateOf(one)],
+    ...linesOf(debts, (debt) => [w.debt, badge(w.owes(sum(debt)))]),
     ...linesOf(person?.locks, (lock) => [w.lockedBy, untrusted(w.lock(lock, when(lock.time)))]),
     one.email && [w.email, untrusted(profile?.name ?? one.email)],
     ...linesOf(profile?.formerNames, ({ name, until }) => [w.formerEmail(when(until)), untrusted(name)]),
@@ -140,7 +141,11 @@ export function customerPage(name, tab) {
   let profile;
   const owner = shared(async () => {
     const one = await read(`customers/${name}`);
-    return { one, person: one.person && (await read(`people/${one.person}`)), profile };
+    const [person, { debts }] = await Promise.all([
+      one.person && read(`people/${one.person}`),
+      read('debts', { account: one.account }),
+    ]);
+    return { one, person, profile, debts };
   });
   /** @param {Customer} one */
   const reveal = (one) =>
@@ -155,7 +160,10 @@ export function customerPage(name, tab) {
     title: w.title,
     name: 'customer',
     load: owner,
-    show: ({ one, person, profile }) => ((title.textContent = one.account), [status(one, person, profile)]),
+    show({ one, person, profile, debts }) {
+      title.textContent = one.account;
+      return [status(one, person, profile, debts)];
+    },
     tools: ({ one, person, profile }) => tools(one, person, profile ? undefined : () => reveal(one)),
   });
   const balances = list({

@@ -36,7 +36,7 @@ function preview(found) {
   if (found.repeated) throw new Refused(409, w.repeated);
   const money = (/** @type {string} */ amount) => sum({ amount, asset: found.asset });
   /** @type {[string, string][]} */
-  const effects = found.effects.map((one) => [w.effects[one.effect], `${one.count}, ${money(one.amount)}`]);
+  const effects = found.effects.map((one) => [w.effects[one.effect], w.total(one.count, money(one.amount))]);
   const remark = found.transfers.length < found.lines ? w.more(found.transfers.length) : '';
   return el(
     'div',

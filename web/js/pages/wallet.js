@@ -1,10 +1,10 @@
 // wallet: what an account is worth, what it holds, and how money comes and goes.
 // Not here: each of the panels (pages/balances, pages/transfer, pages/movements, pages/inclusion).
 
-import { over, text } from '../core/decimal.js';
+import { over, plain, text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { line } from '../core/shape.js';
-import { fetchMovements, fetchProgress, fetchTerms } from '../market/money.js';
+import { fetchMovements, fetchProgress, fetchTerms, money } from '../market/money.js';
 import { lately } from '../market/past.js';
 import { followQuotes } from '../market/quotes.js';
 import { isLive, store } from '../market/state.js';
@@ -37,6 +37,7 @@ export function wallet() {
   const month = el('figure', { class: 'wallet-month', 'aria-label': t('wallet.month'), hidden: true }, curve.element);
   const parts = allocation();
   const unpriced = el('p', { class: 'soft' });
+  const debt = el('p', { class: 'wallet-debt', hidden: true });
   const ways = transfer();
   const held = balances((kind, asset) => ways.open(kind, asset));
   const proof = inclusion();
@@ -44,6 +45,7 @@ export function wallet() {
   const main = el(
     'div',
     { class: 'wallet-main' },
+    debt,
     el(
       'div',
       { class: 'wallet-worth' },
@@ -93,6 +95,14 @@ export function wallet() {
     held.paint();
   }
 
+  function paintDebts() {
+    /** @type {{ asset: string, amount: string }[]} */
+    const debts = money.state.me.debts ?? [];
+    const amount = debts.map((one) => `${plain(units(one.amount))} ${one.asset}`).join(', ');
+    debt.hidden = !amount;
+    say(debt, amount && t('wallet.owes', { amount }));
+  }
+
   let looked = 0;
   /** @type {typeof state.session} */
   let owner;
@@ -131,6 +141,7 @@ export function wallet() {
 
   store.on(['balances', 'account', 'tickers', 'markets'], paint);
   store.on(['funds', 'account', 'link'], refresh);
+  money.on(['terms'], paintDebts);
   return {
     element,
     show() {

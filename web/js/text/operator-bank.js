@@ -25,6 +25,8 @@ const statement = {
   period: 'New days',
   /** @param {string} first @param {string} last */
   days: (first, last) => (first === last ? last : `${first} to ${last}`),
+  /** @param {number} count @param {string} amount */
+  total: (count, amount) => (count === 1 ? `1 line of ${amount}` : `${count} lines, together ${amount}`),
   balance: 'Balance',
   difference: 'Opening balance less the books',
   skipped: 'Lines skipped',

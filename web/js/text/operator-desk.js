@@ -158,6 +158,8 @@ const customer = {
   factorEnds: /** @param {string} time */ (time) => `Removed at ${time}`,
   withdrawals: 'Withdrawals',
   watched: 'Always reviewed',
+  debt: 'Debt',
+  owes: /** @param {string} amount */ (amount) => `Owes ${amount}, so cannot trade or withdraw`,
   hold: 'Withdrawal hold',
   heldUntil: /** @param {string} time */ (time) => `Until ${time}`,
   address: /** @param {string} network */ (network) => `${network} deposit address`,
