@@ -207,6 +207,8 @@ def at_work(workers):
 class Customer:
     """An account with its key."""
 
+    last_query = None
+
     def __init__(self, cluster, name, key, secret, account):
         self.cluster, self.name, self.key, self.account = cluster, name, key, account
         self.secret = secret
@@ -221,7 +223,12 @@ class Customer:
         return f"{query}&signature={digest}"
 
     def send(self, method, path, params, node=0, in_body=False, timeout=15):
-        return self.send_signed(method, path, self.sign(params), node, in_body, timeout)
+        # Within one millisecond, an equal request has the same bytes, so Castle would take it for a retry.
+        if (query := self.sign(params)) == self.last_query:
+            time.sleep(0.001)
+            query = self.sign(params)
+        self.last_query = query
+        return self.send_signed(method, path, query, node, in_body, timeout)
 
     def send_signed(self, method, path, query, node=0, in_body=False, timeout=15):
         """Sends bytes that were signed before; sending them twice sends the same request twice."""
