@@ -1,6 +1,7 @@
 """excustody when a token misbehaves, gas runs out or the Ethereum keys are stolen. Each test has its own exchange."""
 
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
 import pytest
@@ -248,6 +249,20 @@ def test_an_evacuation_names_the_tokens_that_cannot_move(custody, change):
     assert custody.on_chain("ETH", custody.cold) > Decimal("12.99")
 
 
+def test_a_connector_that_starts_during_an_evacuation_waits_for_the_journal(custody):
+    connector = custody.connector
+    connector.kill()
+    with ThreadPoolExecutor() as pool:
+        evacuation = pool.submit(connector.run, "evacuate")
+        until(60, "the evacuation has sent nothing", lambda: custody.node.pool)
+        connector.start()
+        until(60, connector.log, lambda: "waiting until the evacuation releases the journal" in connector.log())
+        with custody.mining():
+            code, text = evacuation.result()
+    assert code == 0 and custody.on_chain("USDT", custody.cold) == 1000, text
+    connector.wait_health("payments are stopped")
+
+
 class SecondConnector(EthereumConnector):
     folder_name = "second"
 
@@ -259,6 +274,7 @@ def test_the_runbook_replaces_a_stolen_mnemonic_and_shows_the_loss(custody):
     cluster, node, vault = custody.cluster, custody.node, custody.node.wallet(custody.key(9))
     custody.cold = vault.key.address
     custody.connector.restart(cold_address=custody.cold)
+    custody.connector.wait_health()
     theft = node.wallet(custody.key(1)).pay(node.token, new_address(), 400 * 10**6)
     node.mine()
     with custody.mining():

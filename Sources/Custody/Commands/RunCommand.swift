@@ -20,15 +20,31 @@ struct RunCommand: ParsableCommand {
     let monitor = Monitor(settings)
     var lease = Lease()
     // The first connector takes the journal's lock before anything else starts.
-    var connector: (any ChainConnector)? = try settings.makeConnector(withArchive: false)
+    var connector: (any ChainConnector)? = try open(settings, withArchive: false)
     signal(SIGPIPE, SIG_IGN)
     if let address = settings.metricsAddress { try MonitorServer.start(at: address, monitor) }
     let assets = settings.assetNames.joined(separator: ", ")
     Log.info("excustody \(ProductVersion.current) for \(assets) on \(settings.network)")
     while true {
-      lease = try serve(
-        connector.take() ?? settings.makeConnector(withArchive: false), lease, monitor)
+      lease = try serve(connector.take() ?? open(settings, withArchive: false), lease, monitor)
       lease = try takeOver(settings, lease)
+    }
+  }
+
+  /// Waits for the journal during an emergency stop, because `evacuate` takes it whenever it is free.
+  private func open(_ settings: any ChainSettings, withArchive: Bool) throws -> any ChainConnector {
+    var isLogged = false
+    while true {
+      do {
+        return try settings.makeConnector(withArchive: withArchive)
+      } catch let error as CustodyError where error.kind == .journalInUse {
+        guard try PaymentStop(settings.common).isSet else { throw error }
+        if !isLogged {
+          Log.info("waiting until the evacuation releases the journal \(settings.journal)")
+        }
+        isLogged = true
+        usleep(200_000)
+      }
     }
   }
 
@@ -51,7 +67,7 @@ struct RunCommand: ParsableCommand {
 
   /// Reconciles once. If that fails, the next round asks for another attempt.
   private func takeOver(_ settings: any ChainSettings, _ lease: Lease) throws -> Lease {
-    let connector = try settings.makeConnector(withArchive: true)
+    let connector = try open(settings, withArchive: true)
     connector.castle.lease = lease
     // Opening the journal can outlast a renewal, which would otherwise pause this takeover again.
     (connector.castle.lease.isTakeover, connector.castle.lease.isReconciling) = (true, true)
