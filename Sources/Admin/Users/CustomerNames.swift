@@ -31,8 +31,7 @@ struct CustomerNames {
   /// Returns the name of a customer or operator, or `nil` if it is unknown or erased.
   mutating func user(_ id: UserID) -> String? {
     if let name = customer(id) ?? known[id] { return name }
-    guard let user = model.catalog.directory.user(id), let authenticator else { return nil }
-    known[id] = (try? UserHandlers.profile(of: user, model, authenticator))?.login
+    known[id] = (try? authenticator?.vault.profile(of: id, model))?.login
     return known[id]
   }
 

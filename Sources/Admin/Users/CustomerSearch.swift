@@ -23,9 +23,7 @@ struct CustomerSearch {
 
   /// Returns the terms under which a customer's display name is found: each word, and all of them.
   func terms(of user: User) throws -> [String] {
-    guard let authenticator,
-      let name = try UserHandlers.profile(of: user, model, authenticator)?.name
-    else { return [] }
+    guard let name = try authenticator?.vault.profile(of: user.id, model)?.name else { return [] }
     let words = Self.words(name)
     return words.count > 1 ? words + [words.joined(separator: " ")] : words
   }

@@ -88,7 +88,7 @@ struct UserChangeHandlers: AdminHandlers {
     .readState(
       then: { model in
         guard var user = model.catalog.directory.user(id),
-          let profile = try? UserHandlers.profile(of: user, model, authenticator)
+          let profile = try? authenticator.vault.profile(of: id, model)
         else { return .respond(AdminResponse.unreadable) }
         user.version = version
         let name = profile.login

@@ -38,7 +38,7 @@ struct UserHandlers: AdminHandlers {
     }
     let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
-      let name = (try? Self.profile(of: login.user, model, authenticator))?.login
+      let name = (try? authenticator.vault.profile(of: login.user.id, model))?.login
       return AdminResponse.at(
         model.appliedIndex,
         .json { w in
@@ -185,20 +185,11 @@ struct UserHandlers: AdminHandlers {
 
   // MARK: Names
 
-  static func profile(
-    of user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
-  ) throws -> Profile? {
-    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), authenticator.vault),
-      let sealed = try model.profile(of: user.id)
-    else { return nil }
-    return seal.profile(sealed)
-  }
-
   /// Returns an operator's full login name, or a customer's first character and email domain.
   static func displayName(
     of user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> String {
-    let name = try profile(of: user, model, authenticator)?.login ?? ""
+    let name = try authenticator.vault.profile(of: user.id, model)?.login ?? ""
     return user.isOperator ? name : masked(name)
   }
 

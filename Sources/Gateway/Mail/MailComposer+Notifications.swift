@@ -104,8 +104,7 @@ extension MailComposer {
 
   /// Returns a user's email address and profile, or `nil` if the login name is not an address.
   func recipient(_ user: User, _ model: ReadModel) throws -> (LoginName, Profile)? {
-    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
-      let profile = try model.profile(of: user.id).map(seal.profile),
+    guard let profile = try vault.profile(of: user.id, model),
       let name = LoginName(profile.login), name.isMailAddress
     else { return nil }
     return (name, profile)
