@@ -176,7 +176,8 @@ extension Exchange {
         throw .destinationRefused
       }
       let correction = Correction(
-        id: funds.unusedID(.correction, transfer.id), original: "deposit-\(id)",
+        id: funds.unusedID(.correction, transfer.id),
+        original: TransitBooking.Origin.deposit.id(id),
         originalAmount: record.amount, from: record.account, to: .custody, asset: record.asset,
         amount: -transfer.amount)
       _ = try funds.correct(

@@ -28,8 +28,8 @@ public enum CorrectedRecord: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .deposit(let id): "deposit-\(id)"
-    case .correction(let id): "correction-\(id)"
+    case .deposit(let id): TransitBooking.Origin.deposit.id(id)
+    case .correction(let id): TransitBooking.Origin.correction.id(id)
     case .trade(let symbol, let id): "trade-\(symbol)-\(id)"
     }
   }
