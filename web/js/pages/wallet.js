@@ -1,7 +1,7 @@
 // wallet: what an account is worth, what it holds, and how money comes and goes.
 // Not here: each of the panels (pages/balances, pages/transfer, pages/movements, pages/inclusion).
 
-import { over, plain, text, units } from '../core/decimal.js';
+import { over, text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { line } from '../core/shape.js';
 import { fetchMovements, fetchProgress, fetchTerms, money } from '../market/money.js';
@@ -98,7 +98,7 @@ export function wallet() {
   function paintDebts() {
     /** @type {{ asset: string, amount: string }[]} */
     const debts = money.state.me.debts ?? [];
-    const amount = debts.map((one) => `${plain(units(one.amount))} ${one.asset}`).join(', ');
+    const amount = debts.map((one) => `${text(units(one.amount))} ${one.asset}`).join(', ');
     debt.hidden = !amount;
     say(debt, amount && t('wallet.owes', { amount }));
   }
