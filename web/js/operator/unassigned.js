@@ -17,6 +17,7 @@ import { proposalMark } from './proposals.js';
 
 const w = books.unassigned;
 const d = desk.deposits;
+const FEES = { account: '2' };
 
 /**
  * @typedef {{ id: string, asset: string, network: string, amount: string, txId: string, output: number, tag: string,
@@ -80,7 +81,7 @@ async function destinations(one) {
   found.sort((a, b) => fits(b[2]) - fits(a[2]));
   return Object.fromEntries([
     ['customer', w.customer],
-    [JSON.stringify(isOutgoing(one) ? { charge: true } : { account: '2' }), isOutgoing(one) ? w.charge : w.fees],
+    [JSON.stringify(isOutgoing(one) ? { charge: true } : FEES), isOutgoing(one) ? w.charge : w.fees],
     ...found.map(([fields, label]) => [JSON.stringify(fields), label]),
   ]);
 }
@@ -91,8 +92,13 @@ const entry = (fields, label, record) => [fields, label, record];
 /** @param {Item} one */
 async function assign(one) {
   const options = await destinations(one);
-  // Crediting the customer again would book the transfer twice.
-  const likely = one.reason === 'resemblesBooking' && Object.keys(options).find((key) => key.startsWith('{"booking"'));
+  const keys = Object.keys(options);
+  /** @type {Record<string, string | undefined>} */
+  const likely = {
+    // Crediting the customer again would book the transfer twice.
+    resemblesBooking: keys.find((key) => key.startsWith('{"booking"')),
+    openingBalance: isOutgoing(one) ? undefined : JSON.stringify(FEES),
+  };
   /** @type {import('./forms.js').Spec[]} */
   const part = [{ name: 'amount', label: w.part, kind: 'amount', unit: one.asset, isOptional: true }];
   /** The destination that the review step has shown. */
@@ -102,7 +108,7 @@ async function assign(one) {
     text: !one.confirmed ? w.unconfirmedText : isOutgoing(one) ? w.debitText : w.creditText,
     body: [details(one)],
     fields: [
-      { name: 'to', label: w.to, options, value: likely || 'customer' },
+      { name: 'to', label: w.to, options, value: likely[one.reason] ?? 'customer' },
       { name: 'account', label: desk.review.customer, hint: w.ownerHint, value: one.hint, isOptional: true },
       ...(one.reason === 'reported' && !isOutgoing(one) ? [] : part),
       NOTE,
