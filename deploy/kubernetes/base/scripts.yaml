@@ -1082,7 +1082,6 @@ data:
     import hashlib
     import json
     import os
-    import signal
     import ssl
     import subprocess
     import sys
@@ -1096,7 +1095,7 @@ data:
     import identity
     import pod
     import secret_files
-    from identity import FOUNDER, JOINING, Probation
+    from identity import FOUNDER, JOINING
     from pod import CONFIG, GUIDE, VOLUME, Status, Voter, log
     from secret_files import COPIES, MOUNTED
   
@@ -1219,17 +1218,12 @@ data:
         return number, statuses
   
   
-    def execute(command: list[str], probation: Probation | None = None) -> NoReturn:
-        """Replaces this process with the server. A child process keeps the secrets up to date."""
+    def execute(command: list[str], node: int | None = None) -> NoReturn:
+        """Replaces this process with the server, beside which watch.py runs. `node` is a voter's id."""
         secret_files.copy()
-        server = os.getpid()
-        if os.fork():
-            os.execvp(command[0], command)
-        while os.getppid() == server:
-            secret_files.refresh(server)
-            if probation and probation.must_stop():
-                os.kill(server, signal.SIGTERM)
-        os._exit(0)
+        # A fork of this process could inherit an OpenSSL lock from a thread that is still ending, and wait forever.
+        subprocess.Popen([sys.executable, CONFIG / "watch.py", str(os.getpid()), *([str(node)] if node else [])])
+        os.execvp(command[0], command)
   
   
     def exnode(*flags: str) -> list[str]:
@@ -1250,7 +1244,7 @@ data:
         command = exnode(
             "--id", str(number), "--data-dir", f"{VOLUME}/node{number}", "--peer-listen", "0.0.0.0:9081",
             "--peers", peers(statuses, (voter, number)), "--cluster-state", *state)
-        execute(command, Probation(voter, number))
+        execute(command, number)
   
   
     def start_reader() -> NoReturn:
@@ -1269,6 +1263,29 @@ data:
         if os.environ["POD"] == "reader":
             start_reader()
         start_voter()
+  
+  
+    if __name__ == "__main__":
+        pod.run(main)
+  watch.py: |
+    """watch.py SERVER [NODE]: keeps the secrets of its parent process up to date, and stops a node that cannot join."""
+  
+    import os
+    import signal
+    import sys
+  
+    import pod
+    import secret_files
+    from identity import Probation
+  
+  
+    def main() -> None:
+        server = int(sys.argv[1])
+        probation = Probation(pod.own_voter(), int(sys.argv[2])) if sys.argv[2:] else None
+        while os.getppid() == server:
+            secret_files.refresh(server)
+            if probation and probation.must_stop():
+                os.kill(server, signal.SIGTERM)
   
   
     if __name__ == "__main__":

@@ -9,7 +9,6 @@ import contextlib
 import hashlib
 import json
 import os
-import signal
 import ssl
 import subprocess
 import sys
@@ -23,7 +22,7 @@ import backup_guard
 import identity
 import pod
 import secret_files
-from identity import FOUNDER, JOINING, Probation
+from identity import FOUNDER, JOINING
 from pod import CONFIG, GUIDE, VOLUME, Status, Voter, log
 from secret_files import COPIES, MOUNTED
 
@@ -146,17 +145,12 @@ def choose_id(voter: Voter) -> tuple[int, list[Status]]:
     return number, statuses
 
 
-def execute(command: list[str], probation: Probation | None = None) -> NoReturn:
-    """Replaces this process with the server. A child process keeps the secrets up to date."""
+def execute(command: list[str], node: int | None = None) -> NoReturn:
+    """Replaces this process with the server, beside which watch.py runs. `node` is a voter's id."""
     secret_files.copy()
-    server = os.getpid()
-    if os.fork():
-        os.execvp(command[0], command)
-    while os.getppid() == server:
-        secret_files.refresh(server)
-        if probation and probation.must_stop():
-            os.kill(server, signal.SIGTERM)
-    os._exit(0)
+    # A fork of this process could inherit an OpenSSL lock from a thread that is still ending, and wait forever.
+    subprocess.Popen([sys.executable, CONFIG / "watch.py", str(os.getpid()), *([str(node)] if node else [])])
+    os.execvp(command[0], command)
 
 
 def exnode(*flags: str) -> list[str]:
@@ -177,7 +171,7 @@ def start_voter() -> NoReturn:
     command = exnode(
         "--id", str(number), "--data-dir", f"{VOLUME}/node{number}", "--peer-listen", "0.0.0.0:9081",
         "--peers", peers(statuses, (voter, number)), "--cluster-state", *state)
-    execute(command, Probation(voter, number))
+    execute(command, number)
 
 
 def start_reader() -> NoReturn:
