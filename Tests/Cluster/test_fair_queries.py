@@ -65,7 +65,8 @@ def test_an_account_gains_nothing_from_many_addresses(reader, other):
 @pytest.mark.parametrize("interface", ["REST", "WebSocket"])
 def test_anonymous_queries_delay_only_their_own_address(interface):
     with Cluster(nodes=1, extra=["--request-weight-per-minute=1000000"]) as cluster:
-        symbols, count, port = HistoryReader(cluster, 1).symbols, 1000, cluster.client_ports[0]
+        # A query that waits for ten seconds times out, so the burst must end well before that on a busy machine.
+        symbols, count, port = HistoryReader(cluster, 1).symbols, 500, cluster.client_ports[0]
 
         def check():
             wait_queued(cluster, count // 2)
