@@ -163,16 +163,29 @@ def test_no_refund_is_advised_for_a_payment_from_the_cold_wallet(custody):
     reconciled(custody)
 
 
+def cancel_a_lost_payment(custody, folder):
+    """Cancels a withdrawal whose payment Castle and the wallet have lost. Returns its id and that transaction."""
+    anna = custody.fund("anna", 10)
+    custody.connector.kill()
+    name = custody.withdraw(anna, 2)
+    backup = custody.back_up_all(folder)
+    custody.connector.start()
+    lost = custody.node.bytes_of(custody.in_mempool(name), "hot")
+    custody.restore_parts(castle=backup, wallet=backup)
+    custody.node.call("keypoolrefill", 100, wallet="hot")
+    assert "after a restore" in refused(custody.cluster, "withdrawal", "cancel", name)
+    # An operator ends the hold too early.
+    ok(custody.cluster, "restore", "confirm", "network", ASSET)
+    ok(custody.cluster, "withdrawal", "cancel", name)
+    return name, lost
+
+
 @full_only
 @pytest.mark.parametrize(("is_ruled_out", "is_forgotten"), [(False, False), (True, False), (True, True)])
 def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody, tmp_path, is_ruled_out, is_forgotten):
     node, connector = custody.node, custody.connector
-    anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
-    name = custody.withdraw(anna, 2)
-    lost = node.bytes_of(custody.in_mempool(name), "hot")
-    custody.restore_parts(castle=backup, wallet=backup)
-    node.call("keypoolrefill", 100, wallet="hot")
-    ok(custody.cluster, "withdrawal", "create", anna, ASSET, "2", "--id", "by-hand")
+    name, lost = cancel_a_lost_payment(custody, tmp_path / "backup")
+    ok(custody.cluster, "withdrawal", "create", "anna", ASSET, "2", "--id", "by-hand")
     reconciled(custody, "--accept", name)
     connector.start()
     connector.wait_rounds()
@@ -196,18 +209,7 @@ def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody,
 
 @full_only
 def test_a_cancelled_withdrawal_has_a_finding_while_it_can_be_mined(custody, tmp_path):
-    anna = custody.fund("anna", 10)
-    custody.connector.kill()
-    name = custody.withdraw(anna, 2)
-    backup = custody.back_up_all(tmp_path / "backup")
-    custody.connector.start()
-    custody.in_mempool(name)
-    custody.restore_parts(castle=backup, wallet=backup)
-    custody.node.call("keypoolrefill", 100, wallet="hot")
-    assert "after a restore" in refused(custody.cluster, "withdrawal", "cancel", name)
-    # An operator ends the hold too early.
-    ok(custody.cluster, "restore", "confirm", "network", ASSET)
-    ok(custody.cluster, "withdrawal", "cancel", name)
+    name, _ = cancel_a_lost_payment(custody, tmp_path / "backup")
     assert "Rule out lost transactions" in findings(custody)[f"undebited:{name}"]
     assert custody.connector.run("evacuate")[0] == 0
     custody.node.mine(CONFIRMATIONS)
