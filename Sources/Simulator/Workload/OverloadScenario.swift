@@ -57,6 +57,12 @@ struct OverloadScenario {
     guard !world.checker.isBroken else { return }
     if let quietFailure { return world.checker.fail("overload-quiet", quietFailure) }
     _ = world.run(upTo: 3_000_000) { false }
+    // The final check compares the states, and an idle leader still appends entries.
+    let isLevel = world.run(upTo: 3_000_000) { [world] in
+      let applied = world.nodes.map { $0.boot?.coordinator.appliedIndex }
+      return applied.allSatisfy { $0 == applied[0] }
+    }
+    guard isLevel else { return world.checker.fail("liveness", world.checker.stuck()) }
     if world.count(of: .overloaded) == 0 { world.checker.fail("evidence", "no write was shed") }
     // The flood does not retry, so its rejected requests have no outcome.
     for number in world.operations.indices where world.operations[number].isOpen {
