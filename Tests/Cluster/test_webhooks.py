@@ -1,6 +1,8 @@
 """exctl events export to a URL, verified with the Standard Webhooks library."""
 
 import base64
+import contextlib
+import functools
 import json
 import os
 import ssl
@@ -20,9 +22,17 @@ def new_secret():
     return "whsec_" + base64.b64encode(os.urandom(32)).decode()
 
 
+@functools.cache
+def verified(secret, body, *headers):
+    return Webhook(secret).verify(body, dict(headers))
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         request = self.rfile.read(int(self.headers["Content-Length"])), dict(self.headers)
+        # A signature expires after five minutes, so a long test needs the result from now. events() reports a failure.
+        with contextlib.suppress(WebhookVerificationError):
+            verified(self.server.secret, request[0], *request[1].items())
         status = self.server.status() if self.path == "/hook?key=hidden" else 404
         (self.server.accepted if status == 204 else self.server.rejected).append(request)
         self.send_response(status)
@@ -56,7 +66,7 @@ class Receiver(HTTPServer):
     def events(self, secret=None):
         found = []
         for body, headers in list(self.accepted):
-            message = Webhook(secret or self.secret).verify(body, headers)
+            message = verified(secret or self.secret, body, *headers.items())
             found.append(message["data"])
             assert (headers["webhook-id"], message["type"]) == (found[-1]["sequence"], found[-1]["type"])
         return found
