@@ -177,10 +177,14 @@ let package = Package(
     .target(
       name: "DiskSupport", dependencies: ["Disk", "Wire"], path: "Tests/DiskSupport",
       swiftSettings: strict),
+    // Optimised, unlike the tests, which would otherwise spend most of their time in these reference models.
+    .target(
+      name: "EngineSupport", dependencies: ["Engine", "Schema", "Wire", "TestSupport"],
+      path: "Tests/EngineSupport", swiftSettings: strict),
     tests("Wire", ["Wire", "TestSupport"]),
     tests("Support", ["Support", "Wire", "TestSupport"]),
     tests("Raft", ["Raft", "Wire", "TestSupport"]),
-    tests("Engine", ["Engine", "Market", "Schema", "Wire", "TestSupport"]),
+    tests("Engine", ["Engine", "Market", "Schema", "Wire", "TestSupport", "EngineSupport"]),
     tests("Market", ["Market", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
     tests(
       "Replica",

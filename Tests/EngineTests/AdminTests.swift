@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct AdminTests {
   static func account(_ name: String, key: String, _ permissions: Permissions = .trade) -> Command {
     .createAccount(

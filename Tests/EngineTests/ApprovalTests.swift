@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct ApprovalTests {
   private typealias Venue = ApprovalVenue
 

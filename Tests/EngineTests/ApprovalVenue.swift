@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 final class ApprovalVenue {
   static let admin = UserID(1)
   static let treasurer = UserID(2)

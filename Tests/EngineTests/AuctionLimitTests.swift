@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct AuctionLimitTests {
   private static let call = Command.startAuction(
     StartAuction(symbol: World.first, period: CallPeriod(duration: 1_000_000)))

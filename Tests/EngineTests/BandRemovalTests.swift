@@ -6,6 +6,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct BandRemovalTests {
   @Test(
     arguments: [(0, 1_000), (1, 10), (500, 1_000), (25, 50), (9_000, 5_000)] as [(UInt32, UInt32)])

@@ -5,6 +5,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct BankTransferTests {
   private let venue: ApprovalVenue
 

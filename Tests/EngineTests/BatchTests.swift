@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct BatchTests {
   private static func world(accounts: Int = 3, funds: Int64 = 1_000_000_000) -> World {
     var world = World()

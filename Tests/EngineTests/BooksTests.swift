@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// Sends random bank work to an exchange. Its steps often name records that do not fit.
 private final class BankRun {
   static let bank = BankName(World.base, "SEPA")

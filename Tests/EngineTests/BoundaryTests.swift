@@ -6,6 +6,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct BoundaryTests {
   @Test func `a generated account name stays readable if every shorter one is taken`() throws {
     var world = World()

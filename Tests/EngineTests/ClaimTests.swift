@@ -6,6 +6,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 struct ClaimTests {
   private typealias Venue = ApprovalVenue
 

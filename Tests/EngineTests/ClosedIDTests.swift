@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct ClosedIDTests {
   /// The last version with a row per id.
   private static let singleRows = Behaviour.compactOutcomes - 1

@@ -6,6 +6,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct CodecTests {
   static func request(_ command: Command, _ random: inout SeededRandom) -> Request {
     Request(

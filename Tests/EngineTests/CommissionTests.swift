@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct CommissionTests {
   private static func terms(_ commission: Commission) -> Command {
     .setCommission(

@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct ConditionalPropertyTests {
   static func run(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 400) -> ConditionalRun {
     var run = ConditionalRun(seed)
@@ -142,7 +144,7 @@ import Wire
   /// Returns a stream's balance and market events, with or without the optional client fields on
   /// its orders.
   static func outcome(_ seed: UInt64, plain: Bool, _ bug: EngineBug? = nil) -> [Event] {
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: .short)
     world.begin(World.setUp(accounts: 4, funds: 60_000))
     world.exchange.injector = BugInjector(bug)
     var commands = RandomCommands(seed: seed)

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct CorrectionTests {
   static func correct(
     _ id: String, _ amount: Int64, from: AccountID, to: AccountID, of original: String = "deposit-d"

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 @Suite struct CountdownTests {
   private static func world(orders: Int, _ bug: EngineBug? = nil) -> World {

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// The rules of docs/operating/funds.md for one account's deposits on one network.
 private struct NaiveCustody {
   struct Entry {

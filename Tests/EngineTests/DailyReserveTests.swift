@@ -6,6 +6,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 struct DailyReserveTests {
   @Test func `other commands stop 10,000 above the daily limit, unless they secure the account`()
     throws

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct DepositSweepTests {
   private typealias Venue = ApprovalVenue
   private static let owners = [Venue.customer, Venue.invited]

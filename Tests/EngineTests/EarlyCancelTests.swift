@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 extension World {
   /// Returns a world in which account 3 bids at the top while 20 stops run.

@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct ErasureTests {
   private static let user = UserID(1)
 

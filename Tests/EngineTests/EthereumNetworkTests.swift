@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 struct EthereumNetworkTests {
   private typealias Venue = ApprovalVenue
 

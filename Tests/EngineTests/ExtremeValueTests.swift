@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct ExtremeValueTests {
   static let extremes: [Int64] = [
     .min, .min + 1, -1, 0, 1, 2, 9, 10, 9_999, 10_000, 10_001, 1 << 31, 1 << 53, (1 << 61) - 1,
@@ -16,7 +18,7 @@ import Wire
   @Test(arguments: seeds(1...20))
   func `decodable commands with extreme values never trap`(seed: UInt64) throws {
     var random = SeededRandom(test: seed)
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: .short)
     let rate = random.pick(0...1) * 10_000_000
     for command in World.setUp(accounts: 3, funds: 1 << 58, makerRate: rate, takerRate: rate) {
       world.run(command)
@@ -41,7 +43,7 @@ import Wire
       if !broken.isEmpty { return }
     }
     #expect(world.collect() == world.rows.hash)
-    _ = try Exchange(loading: world.rows, horizon: StateTests.horizon)
+    _ = try Exchange(loading: world.rows, horizon: .short)
   }
 
   @Test(arguments: seeds(1...10))

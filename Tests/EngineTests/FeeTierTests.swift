@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct FeeTierTests {
   private static let day: Int64 = 86_400_000_000
 

@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct FilterTests {
   static let filters = SymbolFilters(
     minPrice: 500, maxPrice: 60_000, tickSize: 5, minQuantity: 20, maxQuantity: 200_000,

@@ -4,6 +4,7 @@ import Schema
 import Testing
 
 @testable import Engine
+@testable import EngineSupport
 
 @Suite struct FixedLimitTests {
   /// Reports three deposits on one network and one on another, with a limit of two. Returns the rejections.

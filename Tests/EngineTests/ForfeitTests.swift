@@ -6,6 +6,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 struct ForfeitTests {
   private static let user = UserID(8)
   private let venue: ApprovalVenue

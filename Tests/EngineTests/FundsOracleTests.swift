@@ -9,6 +9,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// Generates mostly valid funds commands and their senders.
 struct RandomFundsCommands {
   var random: SeededRandom

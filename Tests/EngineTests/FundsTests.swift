@@ -8,6 +8,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct FundsTests {
   static let network: Network = {
     var network = Network(asset: World.base, name: "BASE-1")

@@ -6,6 +6,8 @@
 
 import Schema
 
+@testable import EngineSupport
+
 struct GuaranteeChecker {
   /// The slippage limit in basis points, and the tick size.
   let (limit, tick): (Int64, Int64)

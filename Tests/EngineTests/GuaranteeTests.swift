@@ -10,6 +10,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 private typealias Venue = GuaranteeVenue
 
 /// Seeded traders on one venue.

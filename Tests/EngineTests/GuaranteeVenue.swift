@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 struct GuaranteeVenue: ~Copyable {
   static let (maker, customer, poor, colluders) = (0, 1, 2, [3, 4])

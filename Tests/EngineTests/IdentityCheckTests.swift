@@ -6,6 +6,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct IdentityCheckTests {
   private typealias Venue = ApprovalVenue
 

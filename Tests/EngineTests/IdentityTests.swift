@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct IdentityTests {
   private static let identity = ShortHash(bits: 77)
   /// The customer from `UserTests.users`, who has a password and a second factor.

@@ -5,6 +5,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct KeyTermsTests {
   /// Terms with every field at its maximum size.
   static var fullTerms: KeyTerms {

@@ -11,6 +11,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// Generates commands of every kind, half of them aimed at the venue's customers and money.
 private struct InsiderCommands {
   var random: SeededRandom

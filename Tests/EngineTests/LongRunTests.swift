@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct LongRunTests {
   /// The number of iterations that this build runs in place of a million.
   static var million: Int {

@@ -6,6 +6,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// One seeded run of both engines.
 private struct MarketRun: ~Copyable {
   private static let limits = OrderLimits(per10Seconds: 1_000, perDay: 1_000_000)

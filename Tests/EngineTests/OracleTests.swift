@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct OracleTests {
   static let filters = SymbolFilters(
     minPrice: 100, maxPrice: 50_000, tickSize: 1, minQuantity: 10, maxQuantity: 100_000,
@@ -353,11 +355,5 @@ extension NaiveExchange {
         return true
       }
     }
-  }
-}
-
-extension RowTable {
-  func scan(prefix: [UInt8], _ body: ([UInt8], [UInt8]) -> Bool) {
-    scan(from: prefix, upTo: RowKey.after(prefix), reverse: false, body)
   }
 }

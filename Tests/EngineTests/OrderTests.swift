@@ -4,6 +4,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 @Suite struct OrderTests {
   // Returns a world without fees, to keep the amounts simple.
   static func world(filters: SymbolFilters = World.filters(), funds: Int64 = 1_000_000) -> World {

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct PasskeyTests {
   private static let id = UserID(4)
   private static let hour: Int64 = 3_600_000_000

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 private typealias Venue = GuaranteeVenue
 
 extension Side {

@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct PropertyTests {
   /// Runs a stream with a bug injected after the setup. Returns the violated properties.
   static func violations(

@@ -6,6 +6,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct QuarantineTests {
   /// One replica's output for one command.
   struct Step: Equatable {
@@ -15,7 +17,7 @@ import Wire
   }
 
   struct History: ~Copyable {
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: .short)
     var steps: [Step] = []
     var fault: Int?
   }
@@ -43,7 +45,7 @@ import Wire
         let injector = history.world.exchange.injector.bug
         history.world.collect()
         history.world.exchange = try Exchange(
-          loading: history.world.rows, horizon: StateTests.horizon)
+          loading: history.world.rows, horizon: .short)
         inject(injector, &history.world)
       }
       if history.fault == nil, isFault(reply, events, next.command) {

@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 struct RecoveryTests {
   static func recover(_ user: UserID = ApprovalVenue.customer, version: UInt32, name: UInt128 = 77)
     -> Command

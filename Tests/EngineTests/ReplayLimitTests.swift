@@ -7,6 +7,7 @@ import Schema
 import Testing
 
 @testable import Engine
+@testable import EngineSupport
 
 @Suite struct ReplayLimitTests {
   private func stop(_ terms: ConditionalTerms, limit: Int64 = 0, id: String) -> Command {

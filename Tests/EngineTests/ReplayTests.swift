@@ -12,6 +12,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct ReplayTests {
   static let file = ScenarioFile.folder.appending(path: "replay.log")
 
@@ -35,7 +37,7 @@ import Wire
 
   /// Applies a log and returns its lines with the hashes that this build computes.
   static func replay(_ lines: [Line], _ bug: EngineBug?) throws -> [Line] {
-    var world = World(horizon: StateTests.horizon, version: Behaviour.first)
+    var world = World(horizon: .short, version: Behaviour.first)
     world.exchange.injector = BugInjector(bug)
     return try lines.map { line in
       switch line {
@@ -121,7 +123,7 @@ import Wire
   /// Kills the exchange at every index and restarts it from rows a few entries older. Returns how
   /// often the output differed from the first run.
   static func restarts(_ seed: UInt64, _ bug: EngineBug?) throws -> Int {
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: .short)
     world.begin(World.setUp(accounts: 4, funds: 400_000, filters: World.filters(step: 10)))
     world.exchange.injector = BugInjector(bug)
     var random = RandomCommands(seed: seed)
@@ -139,9 +141,9 @@ import Wire
     var differences = 0
     for kill in log.indices {
       let stored = max(0, kill - Int(random.random.pick(0...12)))
-      var twin = World(horizon: StateTests.horizon)
+      var twin = World(horizon: .short)
       twin.exchange = try Exchange(
-        loading: RowTable(rows[stored].filter { !$0.value.isEmpty }), horizon: StateTests.horizon)
+        loading: RowTable(rows[stored].filter { !$0.value.isEmpty }), horizon: .short)
       twin.exchange.injector = BugInjector(bug)
       for entry in log[stored..<min(kill + 8, log.count)] {
         twin.stamp = entry.stamp

@@ -6,6 +6,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 struct RestoreHoldTests {
   private typealias Venue = ApprovalVenue
   private static let name = FundsTests.network.name

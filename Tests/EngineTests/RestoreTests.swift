@@ -8,12 +8,14 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 extension World {
   /// Continues from a copy of `backup`, as a cluster that resumes at `time`.
   init(restoring backup: RowTable, at time: Int64) throws {
-    self.init(horizon: StateTests.horizon)
+    self.init(horizon: .short)
     for (key, value) in backup.rows { rows.replace(key, value) }
-    exchange = try Exchange(loading: rows, horizon: StateTests.horizon)
+    exchange = try Exchange(loading: rows, horizon: .short)
     beginRestore(at: World.start)
     stamp = time
     passTime()
@@ -32,7 +34,7 @@ extension World {
   private static let later: Int64 = 1_893_456_000_000_000
 
   private static func backup() -> RowTable {
-    var world = World(horizon: StateTests.horizon)
+    var world = World(horizon: .short)
     let tier = FeeTier(volume: 0, maker: 1, taker: 2)
     world.begin(
       World.setUp() + [
@@ -93,8 +95,8 @@ extension World {
 
   @Test func `no id is issued twice in any sequence of restores`() throws {
     var backups = [Self.backup()]
-    var original = World(horizon: StateTests.horizon)
-    original.exchange = try Exchange(loading: backups[0], horizon: StateTests.horizon)
+    var original = World(horizon: .short)
+    original.exchange = try Exchange(loading: backups[0], horizon: .short)
     var seen = try Self.issue(&original)
     #expect(Set(seen.map { $0.prefix { $0 != " " } }).count == 7)
     var random = SeededRandom(test: 1)
@@ -106,7 +108,7 @@ extension World {
       #expect(seen.isDisjoint(with: ids), "round \(round)")
       seen.formUnion(ids)
       let hash = world.collect()
-      let loaded = try Exchange(loading: world.rows, horizon: StateTests.horizon)
+      let loaded = try Exchange(loading: world.rows, horizon: .short)
       #expect(loaded.stateHash == hash && world.rows.hash == hash, "round \(round)")
       #expect(loaded.checkInvariants() == [] && world.exchange.checkInvariants() == [])
       #expect(loaded.nextAccount == world.exchange.nextAccount)
@@ -118,8 +120,8 @@ extension World {
     var world = try World(restoring: Self.backup(), at: Self.later)
     _ = try Self.issue(&world)
     world.collect()
-    var twin = World(horizon: StateTests.horizon)
-    twin.exchange = try Exchange(loading: world.rows, horizon: StateTests.horizon)
+    var twin = World(horizon: .short)
+    twin.exchange = try Exchange(loading: world.rows, horizon: .short)
     twin.stamp = world.stamp
     let (ids, same) = (try Self.issue(&world), try Self.issue(&twin))
     let (hash, sameHash) = (world.collect(), twin.collect())
@@ -128,7 +130,7 @@ extension World {
 
   @Test func `a lost id is rejected although its ordinal is in use again`() throws {
     let backup = Self.backup()
-    let lost = try Exchange(loading: backup, horizon: StateTests.horizon).nextAccount
+    let lost = try Exchange(loading: backup, horizon: .short).nextAccount
     var world = try World(restoring: backup, at: Self.later)
     let next = world.exchange.nextAccount
     _ = try Self.issue(&world)
@@ -163,7 +165,7 @@ extension World {
   @Test func `the skipped trade ids do not move an anchor`() throws {
     var anchors: [[UInt8]?] = []
     for isRestored in [false, true] {
-      var world = World(horizon: StateTests.horizon, version: 23)
+      var world = World(horizon: .short, version: 23)
       world.stamp = Self.later
       world.begin(
         World.setUp() + [
@@ -207,8 +209,8 @@ extension World {
   }
 
   @Test func `the first entry reports the first index that was recorded, once`() throws {
-    var world = World(horizon: StateTests.horizon)
-    world.exchange = try Exchange(loading: Self.backup(), horizon: StateTests.horizon)
+    var world = World(horizon: .short)
+    world.exchange = try Exchange(loading: Self.backup(), horizon: .short)
     #expect(world.exchange.nextDeadline == nil)
     world.beginRestore(lastIndex: 7, at: 8)
     world.beginRestore(lastIndex: 9, at: 8)

@@ -6,6 +6,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct RetentionTests {
   private static let day: Int64 = 86_400_000_000
 

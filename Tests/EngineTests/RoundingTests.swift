@@ -6,6 +6,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct RoundingTests {
   private static let unit: Int64 = 10_000
 

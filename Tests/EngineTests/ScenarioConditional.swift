@@ -13,6 +13,8 @@
 import Engine
 import Schema
 
+@testable import EngineSupport
+
 extension ScenarioVenue {
   /// Parses a conditional order option. Returns `false` if `option` is not one.
   func applyConditional(

@@ -18,6 +18,8 @@
 import Engine
 import Schema
 
+@testable import EngineSupport
+
 extension ScenarioVenue {
   /// Runs a customer funds command. Returns `nil` if the line is not one.
   mutating func dispatch(funds first: String, _ tokens: inout Tokens) throws -> [String]? {

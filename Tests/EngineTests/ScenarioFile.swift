@@ -9,6 +9,8 @@ import Foundation
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 /// A command and its expected output.
 struct ScenarioStep {
   var line: Int

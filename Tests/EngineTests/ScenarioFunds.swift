@@ -10,6 +10,8 @@
 import Engine
 import Schema
 
+@testable import EngineSupport
+
 extension ScenarioVenue {
   mutating func transfer(_ tokens: inout Tokens, by account: AccountID?) throws -> [String] {
     let from = try accountNamed(tokens.word("who pays"), tokens)

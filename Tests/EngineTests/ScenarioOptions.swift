@@ -4,6 +4,8 @@
 import Engine
 import Schema
 
+@testable import EngineSupport
+
 extension ScenarioVenue {
   /// `[QUANTITY] SYMBOL TYPE [PRICE] [option ...]`.
   mutating func order(

@@ -6,11 +6,7 @@
 import Engine
 import Schema
 
-struct ScenarioLevel: Hashable {
-  var symbol: SymbolID
-  var side: Side
-  var price: Int64
-}
+@testable import EngineSupport
 
 extension ScenarioVenue {
   /// Applies a command with the appropriate key and returns the formatted result.
@@ -50,7 +46,7 @@ extension ScenarioVenue {
       if view.expiryReason != .none { line += " \(view.expiryReason)" }
       lines.append(line + ", filled \(base(view.executed, view.symbol))")
     case .levelChanged(let change):
-      let level = ScenarioLevel(symbol: change.symbol, side: change.side, price: change.price)
+      let level = MarketLevel(symbol: change.symbol, side: change.side, price: change.price)
       levels[level] = change.quantity == 0 ? nil : change.quantity
     case .balanceChanged(let change):
       guard change.account != .custody else { return }

@@ -23,6 +23,8 @@ import Engine
 import Schema
 import Testing
 
+@testable import EngineSupport
+
 /// A scenario's users and the current sender.
 struct ScenarioUsers {
   var names: [String: UserID] = [:]

@@ -18,12 +18,14 @@
 import Engine
 import Schema
 
+@testable import EngineSupport
+
 struct ScenarioVenue: ~Copyable {
   var world = World()
   var assets: [AssetInfo] = []
   var symbols: [SymbolInfo] = []
   var accounts: [String] = []
-  var levels: [ScenarioLevel: Int64] = [:]
+  var levels: [MarketLevel: Int64] = [:]
   var deposits = 0
   var clientIDs = 0
   var users = ScenarioUsers()

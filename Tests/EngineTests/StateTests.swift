@@ -6,12 +6,12 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite struct StateTests {
-  static let horizon = ClientIDHorizon(duration: 300_000_000, perAccountMax: 30, totalMax: 70)
+@testable import EngineSupport
 
+@Suite struct StateTests {
   @Test(arguments: seeds(1...25))
   func `an exchange rebuilt from rows behaves exactly like the original`(seed: UInt64) throws {
-    var world = World(horizon: Self.horizon)
+    var world = World(horizon: .short)
     world.begin(World.setUp(accounts: 4, funds: 40_000, filters: OracleTests.filters))
     var commands = RandomCommands(seed: seed)
     for _ in 0..<300 {
@@ -21,8 +21,8 @@ import Wire
     }
     let hash = world.collect()
     #expect(hash == world.rows.hash, "seed \(seed)")
-    var twin = World(horizon: Self.horizon)
-    twin.exchange = try Exchange(loading: world.rows, horizon: Self.horizon)
+    var twin = World(horizon: .short)
+    twin.exchange = try Exchange(loading: world.rows, horizon: .short)
     #expect(try Exchange.stateHash(of: world.rows) == twin.exchange.stateHash)
     #expect(twin.exchange.stateHash == hash, "seed \(seed)")
     #expect(twin.exchange.checkInvariants().isEmpty)
@@ -45,8 +45,8 @@ import Wire
 
   @Test(arguments: seeds(1...10))
   func `the state hash does not depend on when rows were collected`(seed: UInt64) {
-    var often = World(horizon: Self.horizon)
-    var once = World(horizon: Self.horizon)
+    var often = World(horizon: .short)
+    var once = World(horizon: .short)
     for command in World.setUp(funds: 50_000) {
       often.run(command)
       often.collect()
@@ -76,7 +76,7 @@ import Wire
         changed[i] ^= 1
         let other = RowTable(world.rows.rows)
         other.replace(key, changed)
-        if let rebuilt = try? Exchange(loading: other, horizon: Self.horizon) {
+        if let rebuilt = try? Exchange(loading: other, horizon: .short) {
           #expect(rebuilt.stateHash != hash, "byte \(i) of a row of kind \(key[0])")
         }
       }
@@ -173,11 +173,11 @@ import Wire
   }
 
   private static func load(_ rows: RowTable) throws {
-    _ = try Exchange(loading: rows, horizon: horizon)
+    _ = try Exchange(loading: rows, horizon: .short)
   }
 
   static func worldWithEveryRow() throws -> World {
-    var world = World(horizon: horizon)
+    var world = World(horizon: .short)
     world.begin(World.setUp(accounts: 2, funds: 1_000_000))
     world.run(World.limit(0, .buy, 500, at: 10_000, id: "a"))
     world.run(World.limit(0, .buy, 300, at: 10_000, id: "b"))

@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Engine
+@testable import EngineSupport
 @testable import Schema
 @testable import Wire
 

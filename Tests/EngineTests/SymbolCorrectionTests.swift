@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 @Suite struct SymbolCorrectionTests {
   private func world() -> World {

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 @testable import Schema
 
 @Suite struct TableTests {

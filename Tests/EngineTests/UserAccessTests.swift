@@ -8,6 +8,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite final class UserAccessTests {
   private var world: World
   /// The sessions of an admin, an operator with risk and treasury roles, a treasury operator and

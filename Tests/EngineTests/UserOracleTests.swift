@@ -9,6 +9,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 /// Generates mostly valid user management commands.
 struct RandomUserCommands {
   var random: SeededRandom

@@ -7,6 +7,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import EngineSupport
+
 @Suite struct UserTests {
   static let secrets = UserSecrets(
     verifier: [1, 2], factor: [3], codes: (1...8).map { ShortHash(bits: $0) }, key: [4])

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 @Suite struct WorkBudgetTests {
   @Test(arguments: [

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Engine
+@testable import EngineSupport
 
 extension World {
   init(

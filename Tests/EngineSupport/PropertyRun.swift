@@ -7,7 +7,7 @@ import Schema
 import Wire
 
 struct PropertyRun: ~Copyable {
-  var world = World(horizon: StateTests.horizon)
+  var world = World(horizon: .short)
   var violated: [Int: String] = [:]
   var trades = 0
   /// The number of commissions paid in an asset other than the one received.
@@ -21,7 +21,7 @@ struct PropertyRun: ~Copyable {
   private var filled: [NaiveKey: Int64] = [:]
   private var open: [NaiveKey: OrderView] = [:]
   private var ended: Set<NaiveKey> = []
-  private var book: [ScenarioLevel: Int64] = [:]
+  private var book: [MarketLevel: Int64] = [:]
   private var status: [SymbolID: SymbolStatus] = [:]
   /// Each order's exact commissions in hundred-millionths of a unit, without and with the discount.
   private var exactFees: [NaiveKey: [Int64]] = [:]
@@ -95,7 +95,7 @@ struct PropertyRun: ~Copyable {
       case .trade(let trade): watch(trade)
       case .orderClosed(let view, _): end(view)
       case .levelChanged(let change):
-        let level = ScenarioLevel(symbol: change.symbol, side: change.side, price: change.price)
+        let level = MarketLevel(symbol: change.symbol, side: change.side, price: change.price)
         book[level] = change.quantity == 0 ? nil : change.quantity
       case .balanceChanged(let change):
         if change.locked < 0 || (change.free < 0 && change.account != .custody) {

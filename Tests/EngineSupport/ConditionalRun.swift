@@ -34,12 +34,12 @@ struct ConditionalRun: ~Copyable {
     }
   }
 
-  var world = World(horizon: StateTests.horizon)
+  var world = World(horizon: .short)
   var violated: [Int: String] = [:]
   var tally: [String: Int] = [:]
   private(set) var known: [Key: Known] = [:]
   private var places = 0
-  private var book: [ScenarioLevel: Int64] = [:]
+  private var book: [MarketLevel: Int64] = [:]
   private var updates: [SymbolID: Int64] = [:]
   private var triggers = TriggerChecker()
   private var filled: Set<Key> = []
@@ -116,7 +116,7 @@ struct ConditionalRun: ~Copyable {
       triggers.remove(Key(symbol: view.symbol, id: view.id))
     case .listChanged(let list): lists[list.id] = list
     case .levelChanged(let change):
-      let level = ScenarioLevel(symbol: change.symbol, side: change.side, price: change.price)
+      let level = MarketLevel(symbol: change.symbol, side: change.side, price: change.price)
       book[level] = change.quantity == 0 ? nil : change.quantity
       let id = Int64(change.updateID)
       if id != updates[change.symbol, default: 0] + 1 { fail(30, "update \(id) is out of turn") }
@@ -256,10 +256,10 @@ struct ConditionalRun: ~Copyable {
   }
 
   private mutating func checkBook() {
-    var shown: [ScenarioLevel: Int64] = [:]
-    var icebergs: Set<ScenarioLevel> = []
+    var shown: [MarketLevel: Int64] = [:]
+    var icebergs: Set<MarketLevel> = []
     for order in known.values where order.isWorking {
-      let level = ScenarioLevel(
+      let level = MarketLevel(
         symbol: order.view.symbol, side: order.view.side, price: order.view.price)
       shown[level, default: 0] += order.visible
       if order.view.extras.terms.icebergQuantity > 0 { icebergs.insert(level) }

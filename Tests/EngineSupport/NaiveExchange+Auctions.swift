@@ -17,15 +17,13 @@ extension NaiveSymbol {
     let low = all.filter { $0.view.side == .sell }.map(\.view.price).min() ?? .max
     let high = all.filter { $0.view.side == .buy }.map(\.view.price).max() ?? 0
     let prices = stride(from: low, through: high, by: Int(tick))
-    // Unoptimised code copies each order that it passes, which would take a third of this module's time.
+    // Copying each order for each price would take most of the time of the tests.
     let terms = all.map { (isBuy: $0.view.side == .buy, price: $0.view.price, left: $0.left) }
     var found = prices.map { price in
-      var (demand, supply, at): (Int128, Int128, Int) = (0, 0, 0)
-      while at < terms.count {
-        let order = terms[at]
+      var (demand, supply): (Int128, Int128) = (0, 0)
+      for order in terms {
         if order.isBuy, order.price >= price { demand += order.left }
         if !order.isBuy, order.price <= price { supply += order.left }
-        at += 1
       }
       var one = AuctionIndication(time: stamp)
       (one.price, one.volume, one.surplus) = (price, Int64(min(demand, supply)), demand - supply)

@@ -19,6 +19,18 @@ extension SeededRandom {
   mutating func chance(_ percent: Int64) -> Bool { pick(1...100) <= percent }
 }
 
+extension ClientIDHorizon {
+  /// Limits that a few hundred commands exceed.
+  static let short: ClientIDHorizon = .init(duration: 300_000_000, perAccountMax: 30, totalMax: 70)
+}
+
+/// A price level of one market.
+struct MarketLevel: Hashable {
+  var symbol: SymbolID
+  var side: Side
+  var price: Int64
+}
+
 /// An exchange, its rows and the timestamp of the next command.
 struct World: ~Copyable {
   static let base = AssetID(1)
@@ -285,4 +297,10 @@ extension Reply {
   var placed: Placed? { if case .placed(let placed) = self { placed } else { nil } }
   var rejection: Rejection? { if case .rejected(let reason) = self { reason } else { nil } }
   var cancelled: Cancelled? { if case .cancelled(let cancelled) = self { cancelled } else { nil } }
+}
+
+extension RowTable {
+  func scan(prefix: [UInt8], _ body: ([UInt8], [UInt8]) -> Bool) {
+    scan(from: prefix, upTo: RowKey.after(prefix), reverse: false, body)
+  }
 }
