@@ -104,9 +104,7 @@ extension CustomerCall {
         try link.checkNotRevoked(model)
         guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
           !user.isOperator, let secrets = try model.secrets(of: user.id),
-          let seal = PersonalDataCipher(secrets, vault),
-          let sealed = try model.profile(of: user.id),
-          let name = LoginName(seal.profile(sealed).login)
+          let profile = try vault.profile(of: user.id, model), let name = LoginName(profile.login)
         else { throw UserError.link }
         guard user.state != .locked else { throw UserError.locked }
         if let violation = PasswordRules.violation(to: password, of: name) {

@@ -44,9 +44,7 @@ extension OperatorAuthenticator {
       try link.checkNotRevoked(model)
       guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
         let secrets = try model.secrets(of: user.id),
-        let seal = PersonalDataCipher(secrets, vault),
-        let sealed = try model.profile(of: user.id),
-        let name = LoginName(seal.profile(sealed).login)
+        let profile = try vault.profile(of: user.id, model), let name = LoginName(profile.login)
       else { throw UserError.link }
       guard user.isOperator else {
         throw UserError.operatorInput("This link is for a customer. Open it in a browser.")
