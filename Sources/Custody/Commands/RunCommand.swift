@@ -40,7 +40,9 @@ struct RunCommand: ParsableCommand {
       } catch let error as CustodyError where error.kind == .journalInUse {
         guard try PaymentStop(settings.common).isSet else { throw error }
         if !isLogged {
-          Log.info("waiting until the evacuation releases the journal \(settings.journal)")
+          Log.info(
+            "waiting for the journal \(settings.journal), which an evacuation or another connector holds"
+          )
         }
         isLogged = true
         usleep(200_000)
