@@ -11,7 +11,7 @@ import { action, facts, number, sum, when, whole } from './parts.js';
 import { store } from './state.js';
 
 /** The id of the fee account. */
-const FEES = '2';
+export const FEES = '2';
 
 /** @typedef {import('./forms.js').Values} Values */
 

@@ -8,6 +8,7 @@ import { desk } from '../text/operator-desk.js';
 import { needs } from './access.js';
 import { Refused, read, write } from './api.js';
 import { readTransit } from './bank.js';
+import { FEES } from './corrections.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
 import { byOffset, list } from './list.js';
@@ -17,7 +18,7 @@ import { proposalMark } from './proposals.js';
 
 const w = books.unassigned;
 const d = desk.deposits;
-const FEES = { account: '2' };
+const TO_FEES = { account: FEES };
 
 /**
  * @typedef {{ id: string, asset: string, network: string, amount: string, txId: string, output: number, tag: string,
@@ -81,7 +82,7 @@ async function destinations(one) {
   found.sort((a, b) => fits(b[2]) - fits(a[2]));
   return Object.fromEntries([
     ['customer', w.customer],
-    [JSON.stringify(isOutgoing(one) ? { charge: true } : FEES), isOutgoing(one) ? w.charge : w.fees],
+    [JSON.stringify(isOutgoing(one) ? { charge: true } : TO_FEES), isOutgoing(one) ? w.charge : w.fees],
     ...found.map(([fields, label]) => [JSON.stringify(fields), label]),
   ]);
 }
@@ -97,7 +98,7 @@ async function assign(one) {
   const likely = {
     // Crediting the customer again would book the transfer twice.
     resemblesBooking: keys.find((key) => key.startsWith('{"booking"')),
-    openingBalance: isOutgoing(one) ? undefined : JSON.stringify(FEES),
+    openingBalance: isOutgoing(one) ? undefined : JSON.stringify(TO_FEES),
   };
   /** @type {import('./forms.js').Spec[]} */
   const part = [{ name: 'amount', label: w.part, kind: 'amount', unit: one.asset, isOptional: true }];
