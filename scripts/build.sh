@@ -44,11 +44,12 @@ precompile_headers() {
     -fpch-instantiate-templates scripts/precompiled.h -o "$header"
 }
 
-# Makes glibc use huge pages and larger caches, which saves the compiler an eighth of its time.
-fast_malloc=GLIBC_TUNABLES=$(printf 'glibc.malloc.%s:' hugetlb=1 tcache_count=4000 top_pad=67108864)
-fast_malloc+=glibc.malloc.mmap_threshold=33554432
+# The compiler is faster with mimalloc and huge pages. The programs that it builds do not use them.
+fast_malloc=(LD_PRELOAD=libmimalloc.so MIMALLOC_LARGE_OS_PAGES=1)
 
-build() { with_progress build "$log" env "$fast_malloc" CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"; }
+build() {
+  with_progress build "$log" env "${fast_malloc[@]}" CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"
+}
 
 fail() {
   grep -avE '^\[[0-9]+/[0-9]+\] ' "$log" >&2 || true

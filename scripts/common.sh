@@ -30,7 +30,7 @@ need_packages() {
 # Installs the libraries that the build needs, and any further packages named.
 need_build_packages() {
   need_packages librocksdb-dev liblz4-dev libssl-dev libargon2-dev libqrencode-dev libcurl4-openssl-dev \
-    libsecp256k1-dev libpcre2-dev libexpat1-dev libcsv-dev "$@"
+    libsecp256k1-dev libpcre2-dev libexpat1-dev libcsv-dev libmimalloc-dev "$@"
 }
 
 # Creates or completes a Python environment with the packages of the named files.
