@@ -119,16 +119,22 @@ build_programs() {
   print_times build "$start" 0 ok
 }
 
-# The suites that need the build directory. Each keeps the cores busy, so they run one after another.
+# The suites that need the build directory.
 test_modules() {
-  local name
+  local names
+  mapfile -t names < <(selected sim)
   if has swift; then
-    suite build-tests "${build[@]}" all
+    # The build gets only idle time. Nodes and their clients poll, so a suite that is slowed down needs more CPU time.
+    # SwiftPM's threads reset their nice value, but keep this policy.
+    suite build-tests chrt --idle 0 "${build[@]}" all
     ! grep -qsx build-tests "$suite_failures" || return 0
-    for name in $(swift_targets) allocations; do run_suite "$name"; done
-    [[ $selection == quick ]] || run_suite instructions
+    mapfile -t -O "${#names[@]}" names < <(swift_targets)
+    [[ $selection == quick ]] || names+=(instructions)
   fi
-  for name in $(selected packages sim); do run_suite "$name"; done
+  # Several of these use only one core.
+  side_by_side 2 "${names[@]}"
+  ! has swift || run_suite allocations
+  ! has packages || run_suite packages
 }
 
 # The suites that start the programs and load them. The cluster suite has enough workers to run alone.
