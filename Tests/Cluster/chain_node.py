@@ -4,18 +4,22 @@ CASTLE_CHAIN_NODE names the program. The default is litecoind, on which MWEB is 
 Not here: the connector and its cluster (chain).
 """
 
+import atexit
 import base64
 import collections
 import contextlib
+import functools
 import hashlib
 import http.client
 import json
 import os
+import pathlib
 import shutil
 import subprocess
+import tempfile
 from decimal import Decimal
 
-from castle import Unanswered, free_ports, until
+from castle import ROOT, Unanswered, free_ports, until
 
 PROGRAM = os.environ.get("CASTLE_CHAIN_NODE", "litecoind")
 IS_LITECOIN = PROGRAM == "litecoind"
@@ -63,7 +67,15 @@ class ChainNode:
         self.first_height = 1
 
     def create(self):
-        """Starts the node, creates the wallets, and gives world 2,000 coins."""
+        """Starts the node with its wallets, of which world has 2,000 coins."""
+        original = template()
+        shutil.copytree(original.folder, self.folder, dirs_exist_ok=True)
+        self.blocks, self.cold_address = list(original.blocks), original.cold_address
+        self.first_height = len(self.blocks) + 1
+        self.start(catch_up=False)
+
+    def begin_chain(self):
+        """Starts the node, creates the wallets, and mines the first blocks."""
         assert shutil.which(PROGRAM), f"{PROGRAM} is missing; install it, for example with apt-get"
         self.start()
         for name in ("hot", "cold", "vault", "world", "private"):
@@ -75,7 +87,6 @@ class ChainNode:
             self.pay(self.call("getnewaddress", "", "mweb", wallet="private"), 100)
             self.mine()
             assert "mweb" in self.call("getblock", self.call("getbestblockhash"))
-        self.first_height = len(self.blocks) + 1
 
     def new_cold_address(self):
         address = self.address("vault")
@@ -115,10 +126,14 @@ class ChainNode:
         self.process.kill()
         self.process.wait()
 
+    def stop(self):
+        if self.process:
+            self.process.terminate()
+            self.process.wait(60)
+
     def restart(self, *flags):
         """Stops the node cleanly, and starts it with these additional flags."""
-        self.process.terminate()
-        self.process.wait(60)
+        self.stop()
         self.start(*flags, catch_up=False)
 
     def evict(self):
@@ -244,6 +259,19 @@ class ChainNode:
             for output in transaction["vout"]:
                 received[address_of(output)].append(output["value"])
         return received
+
+
+@functools.cache
+def template():
+    """Returns a stopped node with the first blocks. Copying it takes a fifth of the time of mining them."""
+    folder = tempfile.mkdtemp(prefix="chain-", dir=ROOT / ".build")
+    atexit.register(shutil.rmtree, folder)
+    node = ChainNode(pathlib.Path(folder))
+    try:
+        node.begin_chain()
+    finally:
+        node.stop()
+    return node
 
 
 def address_of(output):
