@@ -111,11 +111,22 @@ def test_treasury_books_a_transfer_by_hand_and_pays_a_withdrawal_with_approval(b
     dialog.get_by_label("Authenticator code").fill(zoe.app.code())
     desk.answer()
 
-    bank = ModelBank(clock=venue.clock)
+    bank = ModelBank(opening=50_000, clock=venue.clock)
     bank.add(25_050, id="in-1")
     assert pay_out(ann, bank, "100", IBAN, HOLDER)[0][:3] == (HOLDER, IBAN, 10_000)
     import_statement(ann, ben, bank.camt(), "Already booked", "Confirmed payout")
     expect(line(page, "−101")).to_contain_text("Completed")
+
+    # Nobody has sent the opening balance, so it cannot go back.
+    ann.go("Reviews")
+    opening = ann.row("unassigned", "Opening balance")
+    expect(opening.get_by_role("button")).to_have_text(["Assign"])
+    ann.press("Assign", opening)
+    expect(ann.dialog.get_by_label("It belongs to").locator("option:checked")).to_contain_text("fee account")
+    ann.press("Review")
+    ann.confirm("Assign", code=True)
+    approve(ben, "500 EUR")
+    expect(opening).to_have_count(0)
 
     assert exctl(cluster, "events", "export", "--to", cluster.folder / "events")[0] == 0
     for text in ((cluster.folder / "events").read_text(), str(support.ask("GET", "withdrawals"))):

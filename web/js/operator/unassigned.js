@@ -204,7 +204,7 @@ export function unassigned() {
       actions(
         proposalMark('id', one.id),
         offer(w.assign, () => prepare(() => assign(one))),
-        !isOutgoing(one) && offer(w.return, () => payBack(one), true),
+        !isOutgoing(one) && one.reason !== 'openingBalance' && offer(w.return, () => payBack(one), true),
         one.reason === 'reported' && offer(w.dismiss, () => dismiss(one), true),
       ),
     ],
