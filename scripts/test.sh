@@ -58,14 +58,22 @@ count_instructions() {
   python3 -B scripts/instructions.py --check --data-dir .build
 }
 
+# Runs a command that has no timeouts, in the time that the other suites leave idle. Their nodes and clients poll, so
+# slowing them down costs CPU time. A nice value would not do, because Swift's worker threads reset it.
+in_idle_time() (
+  chrt --idle --pid 0 "$BASHPID"
+  "$@"
+)
+
 run_suite() {
   local pair
   case $1 in
+    EngineTests) suite "$1" in_idle_time swift_tests .build/release "^$1\\." ;;
     *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
     allocations | lint | site) suite "$1" "scripts/$1.sh" ;;
     instructions) suite instructions count_instructions ;;
     javascript) suite javascript scripts/web.sh modules ;;
-    sim) suite sim scripts/sim.sh ci "$selection" ;;
+    sim) suite sim in_idle_time scripts/sim.sh ci "$selection" ;;
     # These tests mostly wait, so there are more workers than cores.
     cluster) suite cluster python_tests Cluster "${CASTLE_TEST_WORKERS:-3}" ;;
     web) suite web python_tests Web 2 ;;
@@ -124,17 +132,15 @@ test_modules() {
   local names
   mapfile -t names < <(selected sim)
   if has swift; then
-    # The build gets only idle time. Nodes and their clients poll, so a suite that is slowed down needs more CPU time.
-    # SwiftPM's threads reset their nice value, but keep this policy.
-    suite build-tests chrt --idle 0 "${build[@]}" all
+    suite build-tests in_idle_time "${build[@]}" all
     ! grep -qsx build-tests "$suite_failures" || return 0
     mapfile -t -O "${#names[@]}" names < <(swift_targets)
     [[ $selection == quick ]] || names+=(instructions)
   fi
+  ! has packages || run_suite packages
   # Several of these use only one core.
   side_by_side 2 "${names[@]}"
   ! has swift || run_suite allocations
-  ! has packages || run_suite packages
 }
 
 # The suites that start the programs and load them. The cluster suite has enough workers to run alone.
