@@ -24,7 +24,7 @@ case $part in
     ;;
   ci)
     [[ ${2:-all} != quick ]] || exec "$exsim" run --seeds 0..99 --jobs "${JOBS:-2}" --commit "$commit"
-    "$exsim" run --seeds 0..299 --jobs "${JOBS:-2}" --commit "$commit"
+    "$exsim" run --seeds "${CASTLE_SIM_SEEDS:-0..299}" --jobs "${JOBS:-2}" --commit "$commit"
     # Others with every commit.
     first=$((16#$(printf '%s' "$commit" | tr -cd '0-9a-f' | head -c 7)0 + 1000000))
     exec "$exsim" run --seeds "$first..$((first + 99))" --jobs "${JOBS:-2}" --commit "$commit"
