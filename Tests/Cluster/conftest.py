@@ -9,8 +9,8 @@ from object_store import ObjectStore
 
 # The slowest modules start first, so that no worker is left with one of them at the end.
 SLOWEST = (
-    "bench", "chain", "chain_guide", "damage", "repair", "disk", "chain_faults", "backups", "history_archive", "recover", "exctl",
-    "ethereum", "venue_model", "successor",
+    "bench", "chain", "chain_guide", "damage", "repair", "disk", "chain_faults", "backups", "history_archive",
+    "recover", "exctl", "ethereum", "venue_model", "successor",
     "handover", "chain_payments", "demo", "sequences", "partition", "custody", "history_repair", "restore",
     "archive_checks", "ethereum_model", "backup_faults", "fix", "failover", "members", "login")
 
