@@ -256,7 +256,8 @@ def test_a_connector_that_starts_during_an_evacuation_waits_for_the_journal(cust
         evacuation = pool.submit(connector.run, "evacuate")
         until(60, "the evacuation has sent nothing", lambda: custody.node.pool)
         connector.start()
-        until(60, connector.log, lambda: "waiting for the journal" in connector.log())
+        waiting = f"waiting for the journal {connector.journal}, which an evacuation or another connector holds"
+        until(60, connector.log, lambda: waiting in connector.log())
         with custody.mining():
             code, text = evacuation.result()
     assert code == 0 and custody.on_chain("USDT", custody.cold) == 1000, text
